@@ -71,6 +71,7 @@ public sealed class ClaimTests : LiveTestKit
                 {
                     0 => MessageVerdict.Accept,
                     1 => MessageVerdict.Reject("This is no coin."),
+                    3 => MessageVerdict.Drop,
                     _ => throw new InvalidOperationException("The mint is down."),
                 };
             },
@@ -78,6 +79,8 @@ public sealed class ClaimTests : LiveTestKit
 
         var refused = await Assert.ThrowsAsync<ClaimRefusedException>(() => peer.ClaimAsync("coin 1", new byte[] { 1 }, Until, alice));
         Assert.Equal((ClaimOutcome.Rejected, "The validator has rejected the claim: This is no coin."), (refused.Refusal, refused.Message));
+        var dropped = await Assert.ThrowsAsync<ClaimRefusedException>(() => peer.ClaimAsync("coin 1", new byte[] { 3 }, Until, alice));
+        Assert.Equal(ClaimOutcome.Rejected, dropped.Refusal);
         Assert.Equal(ClaimVerdict.Undecided, (await peer.ClaimAsync("coin 1", new byte[] { 2 }, Until, alice)).Verdict);
         Assert.Equal(ClaimVerdict.Claimed, (await peer.ClaimAsync("coin 1", new byte[] { 0 }, Until, alice)).Verdict);
     }

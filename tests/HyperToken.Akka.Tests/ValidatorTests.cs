@@ -15,6 +15,8 @@ public sealed class ValidatorTests() : FaultTestKit("hypertoken.broadcast.valida
 {
     private const string Junk = "junk";
     private const string Good = "good";
+    private const string Unwanted = "unwanted";
+    private const string Repeated = "repeated";
 
     private static readonly byte[] Payload = [1];
 
@@ -64,6 +66,32 @@ public sealed class ValidatorTests() : FaultTestKit("hypertoken.broadcast.valida
         Assert.Equal((null, cause), (failed.Reason, failed.InnerException));
         var report = await peer.InspectAsync();
         Assert.Equal((0, 2), (report.Counters.Published, report.Validation.OwnRefused));
+    }
+
+    [Fact]
+    public async Task An_own_broadcast_that_is_dropped_should_fail_with_a_reason()
+    {
+        var peer = await StartAsync(0, (_, _) => new(MessageVerdict.Drop));
+
+        var dropped = await Assert.ThrowsAsync<BroadcastRejectedException>(() => peer.BroadcastAsync(Good, Payload));
+
+        Assert.Equal(("The validator has dropped the message.", "It is not wanted here."), (dropped.Message, dropped.Reason));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(100_000)]
+    public async Task A_peer_should_not_deliver_a_content_that_it_has_published_itself(int length)
+    {
+        var (origin, peer, probe) = await StartPairAsync((message, _) => new(MessageVerdict.AcceptOnce(message.Payload.Span)));
+        await peer.BroadcastAsync("first", Payload);
+        await peer.BroadcastAsync(Good, new byte[length]);
+
+        await origin.BroadcastAsync(Good, new byte[length]);
+        await AwaitAssertAsync(async () => Assert.Equal(1, (await peer.InspectAsync()).Counters.ContentRepeats), WaitTimeout);
+        await origin.BroadcastAsync("last", Payload);
+
+        Assert.Equal("last", await NextTypeAsync(probe));
     }
 
     [Fact]
@@ -121,17 +149,21 @@ public sealed class ValidatorTests() : FaultTestKit("hypertoken.broadcast.valida
         }
     }
 
-    [Fact]
-    public async Task Ordered_topics_should_not_wait_for_a_rejected_broadcast_of_their_publisher()
+    [Theory]
+    [InlineData(Junk)]
+    [InlineData(Unwanted)]
+    [InlineData(Repeated)]
+    public async Task Ordered_topics_should_not_wait_for_an_undelivered_broadcast_of_their_publisher(string type)
     {
         var (origin, peer, _) = await StartPairAsync(RejectJunk);
+        await peer.BroadcastAsync(Repeated, Payload);
         var (here, there, orders) = (await HyperTokenTopics.StartAsync(peer), await HyperTokenTopics.StartAsync(origin), CreateTestProbe());
         await here.SubscribeAsync("orders", orders);
 
         // With this clock, the wait for a missing message would never end.
         Extension.Clock.Timestamps = new StoppedClock(TimeProvider.System.GetTimestamp());
         await there.PublishAcknowledgedAsync("orders", "first", WaitTimeout);
-        await origin.BroadcastAcknowledgedAsync(Junk, Payload, WaitTimeout);
+        await origin.BroadcastAcknowledgedAsync(type, Payload, WaitTimeout);
         await there.PublishAcknowledgedAsync("orders", "second", WaitTimeout);
 
         await orders.ExpectMsgAsync("first", WaitTimeout);
@@ -146,10 +178,10 @@ public sealed class ValidatorTests() : FaultTestKit("hypertoken.broadcast.valida
         await using var subscription =
             await peer.SubscribeNamedAsync("all", SubscriptionStart.Now, HandleAsync, _ => handled.Enqueue("gap"));
 
-        foreach (var type in (string[])["first", Junk, "last"])
+        foreach (var type in (string[])["first", Junk, Unwanted, Repeated, Repeated, "last"])
             await origin.BroadcastAsync(type, Payload);
 
-        await AwaitAssertAsync(() => Assert.Equal(["first", "last"], handled), WaitTimeout);
+        await AwaitAssertAsync(() => Assert.Equal(["first", Repeated, Repeated, "last"], handled), WaitTimeout);
 
         Task HandleAsync(Confirmable<EnvelopeBody> message)
         {
@@ -212,8 +244,13 @@ public sealed class ValidatorTests() : FaultTestKit("hypertoken.broadcast.valida
         await Assert.ThrowsAsync<BroadcastRejectedException>(() => manager.BroadcastAsync(Junk, Payload));
     }
 
-    private static ValueTask<MessageVerdict> RejectJunk(EnvelopeBody message, CancellationToken stop) =>
-        new(message.Type == Junk ? MessageVerdict.Reject("It is junk.") : MessageVerdict.Accept);
+    private static ValueTask<MessageVerdict> RejectJunk(EnvelopeBody message, CancellationToken stop) => new(message.Type switch
+    {
+        Junk => MessageVerdict.Reject("It is junk."),
+        Unwanted => MessageVerdict.Drop,
+        Repeated => MessageVerdict.AcceptOnce(message.Payload.Span),
+        _ => MessageVerdict.Accept,
+    });
 
     private static async Task<string> NextTypeAsync(TestProbe probe) =>
         ((MessageReceived)await probe.FishForMessageAsync(each => each is MessageReceived, WaitTimeout)).Body.Type;

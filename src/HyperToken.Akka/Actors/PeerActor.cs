@@ -74,6 +74,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
             TimeOrigin = blueprint.Clock.TimeOrigin,
         };
         _peer.Neighbours.ReadLinksFrom(_book);
+        _peer.Neighbours.QueuedBytesTo = id => _book.Find(id)?.Report().QueuedBytes ?? 0;
         _peer.Neighbours.IsClusterMember = blueprint.Cluster is null ? null : IsClusterMember;
         memory.Self = _peer.Self;
         Command(new HostCommand.HostClaims(blueprint.ClaimHosting));

@@ -7,8 +7,8 @@ public sealed class BroadcastRejectedException : Exception
         : base(message, cause) => Reason = reason;
 
     /// <summary>
-    /// Why the validator has rejected the message. Null if it has ignored the message, thrown or timed out, so that a later attempt may
-    /// succeed.
+    /// Why the validator has rejected or dropped the message. Null if it has ignored the message, thrown or timed out, so that a later
+    /// attempt may succeed.
     /// </summary>
     public string? Reason { get; }
 }

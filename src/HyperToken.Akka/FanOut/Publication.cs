@@ -37,6 +37,9 @@ internal abstract class Publication(string type, ReadOnlyMemory<byte> payload)
     /// <summary>The message with its sequence number, if the number was assigned on the caller's thread.</summary>
     public EnvelopeBody? NumberedMessage { get; set; }
 
+    /// <summary>The content id under which the peer's own validator has accepted the message, or null.</summary>
+    public MessageId? ContentId { get; set; }
+
     /// <summary>Whether the publication is the payload's only owner, so that no copy is needed.</summary>
     public bool OwnsPayload { get; set; }
 

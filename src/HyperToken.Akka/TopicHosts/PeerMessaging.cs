@@ -92,7 +92,7 @@ internal sealed class PeerMessaging
             : await _validator.JudgeAsync(message.Message).ConfigureAwait(false);
         if (verdict?.Kind == VerdictKind.Accept)
             await handler(message).ConfigureAwait(false);
-        else if (verdict?.Kind == VerdictKind.Reject)
+        else if (verdict?.IsRefusal == true)
             message.Confirm();
         else if (_clock.WallClock.GetUtcNow() - message.PublishedAt < Node.Setup.Peer.Broadcast.Repair.Window)
             message.Retry(ValidationRetryDelay);

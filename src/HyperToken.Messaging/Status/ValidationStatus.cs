@@ -52,7 +52,7 @@ internal sealed record ValidationStatus(ValidatorCounts? Validator, IReadOnlyLis
 
 /// <summary>Counts the broadcasts of other peers that a peer's validator has not let through.</summary>
 /// <param name="Rejected">Those that it has rejected.</param>
-/// <param name="Muted">Those that were dropped without asking it, because their author or address was muted.</param>
+/// <param name="Muted">Those that were dropped without asking it, because their author was muted.</param>
 /// <param name="Undecided">The attempts that have ended without a verdict. The peer tries again, so a broadcast may count often.</param>
 internal sealed record ValidatorCounts(long Rejected, long Muted, long Undecided)
 {
@@ -60,7 +60,7 @@ internal sealed record ValidatorCounts(long Rejected, long Muted, long Undecided
     {
         return new ValidatorCounts(
             Sum(ValidationOutcome.Rejected),
-            Sum(ValidationOutcome.Muted, ValidationOutcome.AddressMuted),
+            Sum(ValidationOutcome.Muted),
             Sum(ValidationOutcome.Ignored, ValidationOutcome.Failed, ValidationOutcome.TimedOut, ValidationOutcome.Overflow));
 
         long Sum(params ValidationOutcome[] outcomes) => outcomes.Sum(counters.ValidationsWith);

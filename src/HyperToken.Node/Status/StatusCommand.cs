@@ -43,7 +43,7 @@ internal static class StatusCommand
 
         The table 'validator at' counts the broadcasts of other peers, for each process that has a validator:
           rejected    those that its validator has rejected
-          muted       those that it has dropped without asking the validator, because their author or address is muted
+          muted       those that it has dropped without asking the validator, because their author is muted
           undecided   attempts without a verdict: the validator has ignored the broadcast, thrown, timed out or had too many waiting
 
         The table 'banned' has the bans of each process, up to eight with the most time left. A ban holds only at that process.

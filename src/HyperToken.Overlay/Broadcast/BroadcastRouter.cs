@@ -322,9 +322,10 @@ internal sealed class BroadcastRouter : IPeerFeature
     {
         var offenders = new Offenders(_settings.Validation, _signatures, _counters);
         var declines = new Declines();
-        var declined = new DeclinedMessages(_memory, _forwarder, declines, offenders, _counters);
+        var withheld = new WithheldChunks(_memory, new ChunkFeed(_memory, Congestion, _counters));
+        var declined = new DeclinedMessages(_memory, _forwarder, declines, offenders, PartialMessages, withheld, _counters);
         Receiver.Filter = new BroadcastFilter(
-            _settings.Validation, _settings.Repair.MaxBytes, _memory, offenders, declines, declined, Pass, _counters);
+            _settings.Validation, _settings.Repair.MaxBytes, _memory, offenders, declines, declined, withheld, Pass, _counters);
         _memory.HeldBack = Receiver.Filter.Queue;
         return Receiver.Filter;
 
@@ -334,6 +335,9 @@ internal sealed class BroadcastRouter : IPeerFeature
             onPassed(turn);
         }
     }
+
+    /// <summary>Records the content id of this peer's own broadcast, so that those of others with the same are not delivered.</summary>
+    internal void MarkContentSeen(MessageId contentId, Instant now) => _memory.TryAddContentId(contentId, now);
 
     /// <inheritdoc cref="LeafUplink.OnSupernodeLeft"/>
     internal void OnSupernodeLeft(Contact supernode, Turn turn) => Uplink.OnSupernodeLeft(supernode, turn);

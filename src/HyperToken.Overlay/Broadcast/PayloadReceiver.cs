@@ -94,7 +94,7 @@ internal sealed class PayloadReceiver(
 
         var arrival = new Arrival(from, frame, messages, form, turn.Now) { NeedsNoAnswer = turn.Output is WithoutAnswers };
         if (Filter?.TryHoldBack(arrival, turn) != true)
-            return Accept(arrival, turn);
+            return Accept(arrival, judged: null, turn);
 
         _announcements?.OnPayload(from, header.Id, frame.Envelope.Length, turn.Now);
         return ReceiveOutcome.Refused;
@@ -106,13 +106,13 @@ internal sealed class PayloadReceiver(
         var arrival = task.Arrival;
         if (task.IsLarge)
         {
-            Deliver(task.Messages[0], arrival.Header.Hops, turn);
+            DeliverOnce(task.Messages[0], task, arrival.Header.Hops, turn);
             return;
         }
 
         // Some messages of a pack may have arrived singly meanwhile.
         foreach (var part in arrival.Messages.Length > 1 && memory.HasPartOf(arrival.Envelope) ? arrival.Unpack() : [arrival])
-            Accept(part, part.Within(turn));
+            Accept(part, task, part.Within(turn));
         foreach (var (from, header) in task.Duplicates ?? [])
             OnDuplicate(from, header, memory.Find(header.Id), arrival.Messages.Length, turn);
     }
@@ -138,7 +138,7 @@ internal sealed class PayloadReceiver(
     private bool IsMember(Contact from, LinkTrust trust) => trust == LinkTrust.Cluster && signatures.Cluster?.Includes(from.Id) == true;
 
     /// <summary>Keeps, delivers and forwards the messages of a valid envelope, if they are new.</summary>
-    private ReceiveOutcome Accept(in Arrival arrival, Turn turn)
+    private ReceiveOutcome Accept(in Arrival arrival, ValidationTask? judged, Turn turn)
     {
         var (from, frame, messages, form, _) = arrival;
         var header = frame.Header;
@@ -160,15 +160,22 @@ internal sealed class PayloadReceiver(
         if (first.Origin == from.Id && first.Chunk is null && header.Plan != BroadcastPlan.Repair)
             OverloadDetector?.OnArrived(first, arrival.At);
 
+        // The last chunk may end the wait of all, and then goes to the leaves with the others.
+        if (held.IsChunk)
+            Filter?.OnChunk(held, first, turn.Now);
+
+        var isWithheld = held.Withholding != Withholding.None;
         foreach (var message in messages)
         {
             if (message.Chunk is null)
-                Deliver(message, header.Hops, turn);
+                DeliverOnce(message, judged, header.Hops, turn);
             else
                 OnChunk(message, arrival, turn);
         }
 
-        forwarder.SendToLeaves(held, first.Origin, from.Id, turn);
+        if (!isWithheld)
+            forwarder.SendToLeaves(held, first.Origin, from.Id, turn);
+
         if (header.Plan != BroadcastPlan.Repair)
         {
             forwarder.Forward(held, header, first, from, turn);
@@ -266,6 +273,19 @@ internal sealed class PayloadReceiver(
         var showsParts = Filter?.HasValidator != true;
         if (large.Add(chunk, isRepair, showsParts, turn) is { } whole && Filter?.TryHoldBackLarge(whole, arrival, turn) != true)
             Deliver(whole, arrival.Header.Hops, turn);
+    }
+
+    /// <summary>Delivers a message, unless the validator has given it a content id that this peer knows.</summary>
+    private void DeliverOnce(EnvelopeBody whole, ValidationTask? judged, int hops, Turn turn)
+    {
+        if (judged?.ContentIdOf(whole) is not { } contentId || memory.TryAddContentId(contentId, turn.Now))
+        {
+            Deliver(whole, hops, turn);
+            return;
+        }
+
+        counters.ContentRepeats++;
+        turn.Signal(new BroadcastsDeclined([whole], ValidationOutcome.Accepted, Height: 0));
     }
 
     private void Deliver(EnvelopeBody whole, int hops, Turn turn)

@@ -1,8 +1,8 @@
 namespace HyperToken.Overlay.Broadcast;
 
 /// <summary>
-/// Remembers the ids of direct messages, so that each is delivered once. It keeps two generations, and drops the older one only when the
-/// younger one is full: a sender or forwarder that was suspended may repeat a message after any time.
+/// Remembers the ids of direct messages or of contents, so that each is delivered once. It keeps two generations, and drops the older one
+/// only when the younger one is full: a sender or forwarder that was suspended may repeat a message after any time.
 /// </summary>
 internal sealed class SeenCache
 {

@@ -63,7 +63,7 @@ internal sealed class ClaimChecks(PeerCounters counters)
         {
             if (verdict?.Kind == VerdictKind.Accept)
                 Filter(rest, (accepted, last) => then(accepted is null ? null : [first, .. accepted], last), later);
-            else if (verdict?.Kind == VerdictKind.Reject)
+            else if (verdict?.IsRefusal == true)
                 Filter(rest, then, later);
             else
                 then(null, later);
@@ -80,7 +80,7 @@ internal sealed class ClaimChecks(PeerCounters counters)
             counters.ClaimsNotAccepted++;
 
         foreach (var then in callers)
-            then(judged.Verdict?.Kind is VerdictKind.Accept or VerdictKind.Reject ? judged.Verdict : null, turn);
+            then(judged.Verdict?.IsFinal == true ? judged.Verdict : null, turn);
     }
 
     private bool IsSigned(Claim claim) => KeyOf(claim)?.Verify(claim.SignedBytes(), claim.Signature.Span) == true;

@@ -151,7 +151,7 @@ internal sealed class ClaimKeeper(
 
         void OnVerdict(MessageVerdict? verdict, Turn later)
         {
-            if (verdict?.Kind == VerdictKind.Reject)
+            if (verdict?.IsRefusal == true)
                 return;
 
             if (verdict is not null)

@@ -243,8 +243,14 @@ public sealed class PeerCounters
     /// <summary>Dials that this peer has not made, because the private address belongs to another network.</summary>
     public long PrivateDialsSkipped { get; internal set; }
 
-    /// <summary>Times that this peer has muted an author or an address for its junk.</summary>
+    /// <summary>Times that this peer has muted an author for its junk.</summary>
     internal long Mutes { get; set; }
+
+    /// <summary>Accepted broadcasts that were not delivered, because their content id was known.</summary>
+    internal long ContentRepeats { get; set; }
+
+    /// <summary>Content ids that were forgotten for lack of room, possibly within the retention.</summary>
+    internal long ContentIdsForgotten { get; set; }
 
     /// <summary>Times that a neighbour has declined to forward a broadcast that it got from this peer.</summary>
     internal long Declined { get; set; }

@@ -27,6 +27,9 @@ internal sealed class PeerNeighbours
     /// <summary>Tells the members of the peer's Akka cluster from other contacts. Null outside a cluster.</summary>
     internal Func<Contact, bool>? IsClusterMember { get; set; }
 
+    /// <summary>Returns the bytes that wait in the queue of the link to a peer. Null if the host's links have no queues.</summary>
+    internal Func<PeerId, long>? QueuedBytesTo { get; set; }
+
     /// <summary>The peer's own geographic region.</summary>
     internal RegionId Region { get; init; }
 

@@ -5,7 +5,7 @@ internal enum ValidationOutcome
 {
     Accepted = 0,
 
-    /// <summary>The validator has rejected it, or it is a broadcast that cannot be validated.</summary>
+    /// <summary>The validator has rejected or dropped it, or it is a broadcast that cannot be validated.</summary>
     Rejected,
 
     Ignored,

@@ -52,7 +52,7 @@ internal sealed class ValidatorCaller(SharedRelayState shared, CancellationToken
     private static ValidationOutcome OutcomeOf(MessageVerdict verdict) => verdict.Kind switch
     {
         VerdictKind.Accept => ValidationOutcome.Accepted,
-        VerdictKind.Reject => ValidationOutcome.Rejected,
+        VerdictKind.Reject or VerdictKind.Drop => ValidationOutcome.Rejected,
         _ => ValidationOutcome.Ignored,
     };
 

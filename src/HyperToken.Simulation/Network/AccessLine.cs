@@ -92,11 +92,13 @@ internal sealed class AccessLine(long bandwidth)
             link.DropAll();
     }
 
+    public long QueuedBytesTo(PeerId id) => _links.GetValueOrDefault(id)?.Bytes ?? 0;
+
     public SendQueuesSampled Sample(Instant now)
     {
         var sent = _sentBytes ??= [];
         var queues = sent.Keys.Union(_links.Keys)
-            .Select(id => new SendQueue(id, sent.GetValueOrDefault(id), _links.GetValueOrDefault(id)?.Bytes ?? 0));
+            .Select(id => new SendQueue(id, sent.GetValueOrDefault(id), QueuedBytesTo(id)));
         return new SendQueuesSampled([.. queues], now);
     }
 

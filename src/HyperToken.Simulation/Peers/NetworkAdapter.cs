@@ -59,6 +59,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
         ClockLag = TimeSpan.Zero;
         _links = world.TracksLinks ? new(peer.Peer.Self.Id, new Dictionary<PeerId, TrackedLink>()) : null;
         _line ??= world.Links.BandwidthOf(index) is { } bandwidth ? new AccessLine(bandwidth) : null;
+        ShowQueuesToPeer();
     }
 
     /// <summary>
@@ -91,6 +92,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
         _line?.Abort();
         TakeDropped();
         _line = _line is null ? null : new AccessLine(world.Links.BandwidthOf(index)!.Value);
+        ShowQueuesToPeer();
         _unannounced = null;
     }
 
@@ -353,6 +355,8 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
         while (_line?.Dropped.TryDequeue(out var dropped) == true)
             Lose(world.Directory.IndexOf(dropped.To.Id), dropped.Frame);
     }
+
+    private readonly void ShowQueuesToPeer() => _peer?.Peer.Neighbours.QueuedBytesTo = _line is null ? null : _line.QueuedBytesTo;
 
     private readonly void Lose(int receiver, Frame frame)
     {

@@ -525,9 +525,18 @@ internal sealed class SimulatedPeer : IPeerOutput
     {
         _world.Deliveries!.RecordPublished(number, Index, now);
         if (_world.Validators?.IsInternal(number) == true)
-            _peer!.BroadcastPacked(InternalMessageTypes.Topic, DeliveryLog.InternalPayloadOf(number), _network.OwnTime(now));
+            _peer!.BroadcastPacked(InternalMessageTypes.Topic, DeliveryLog.NumberedPayloadOf(number), _network.OwnTime(now));
+        else if (_world.Validators?.ContentOf(number) is not null)
+            PublishRepeated(number, _network.OwnTime(now));
         else
             _peer!.BroadcastPacked(DeliveryLog.MessageTypeOf(number), _world.PayloadOf(number), _network.OwnTime(now));
+    }
+
+    private void PublishRepeated(int number, Instant ownNow)
+    {
+        _peer!.BroadcastPacked(DeliveryLog.RepeatedType, DeliveryLog.NumberedPayloadOf(number, _world.PayloadOf(number).Length), ownNow);
+        if (_world.Validators!.ContentIdAt(Index, number) is { } contentId)
+            _peer.Peer.Features.Broadcasts.MarkContentSeen(contentId, ownNow);
     }
 
     private void NotifyObserver(in SimulatedEvent item)

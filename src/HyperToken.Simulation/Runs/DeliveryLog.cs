@@ -12,6 +12,9 @@ namespace HyperToken.Simulation.Runs;
 /// <summary>The delivery times of all broadcasts. Each entry is written only by the worker of its peer.</summary>
 internal sealed class DeliveryLog
 {
+    /// <summary>The type of the broadcasts that validators give content ids. Only messages of one type can share an id.</summary>
+    public const string RepeatedType = "sim-repeated";
+
     private const string TypePrefix = "sim-";
     private readonly int _broadcasts;
     private readonly int[] _latencyMicros;
@@ -33,10 +36,15 @@ internal sealed class DeliveryLog
     /// <summary>Returns the message type that carries a broadcast's number. The protocol does not interpret it.</summary>
     public static string MessageTypeOf(int number) => TypePrefix + number.ToString(CultureInfo.InvariantCulture);
 
-    /// <summary>Returns the content of a broadcast of the overlay's own type, which has to carry its number.</summary>
-    public static byte[] InternalPayloadOf(int number) => BitConverter.GetBytes(number);
+    /// <summary>Returns the content of a broadcast whose type does not carry its number, such as the overlay's own.</summary>
+    public static byte[] NumberedPayloadOf(int number, int length = sizeof(int))
+    {
+        var payload = new byte[length];
+        BitConverter.TryWriteBytes(payload, number);
+        return payload;
+    }
 
-    public static int NumberOf(EnvelopeBody body) => body.Type == InternalMessageTypes.Topic
+    public static int NumberOf(EnvelopeBody body) => body.Type is InternalMessageTypes.Topic or RepeatedType
         ? BitConverter.ToInt32(body.Payload.Span)
         : int.Parse(body.Type.AsSpan(TypePrefix.Length), NumberStyles.None, CultureInfo.InvariantCulture);
 

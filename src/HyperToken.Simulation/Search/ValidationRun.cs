@@ -8,8 +8,8 @@ using HyperToken.Simulation.Validation;
 namespace HyperToken.Simulation.Search;
 
 /// <summary>
-/// Runs a small random network with junk, in which validators disagree, throw and hang, some peers have none, and some ban others. Nobody
-/// may be cut off or blamed for what another peer does.
+/// Runs a small random network with junk, in which validators disagree, drop, throw and hang, some peers have none, and some ban others.
+/// Some broadcasts share a content id. Nobody may be cut off or blamed for what another peer does.
 /// </summary>
 internal sealed class ValidationRun(ulong seed, CancellationToken stop)
 {
@@ -56,13 +56,26 @@ internal sealed class ValidationRun(ulong seed, CancellationToken stop)
                 continue;
             }
 
-            if (HasMuted(world, peer.Index, number) && !validators.IsInternal(number))
-                continue;
+            if (validators.ContentIdAt(peer.Index, number) is not null)
+                isDelivered = CheckRepeats(world, number, peer.Index, findings);
 
             var isExcused = !isDelivered && !validators.IsInternal(number) && IsStoppedOnItsWay(world, number, peer);
             Deliveries = (Deliveries.Due + 1, Deliveries.Excused + (isExcused ? 1 : 0));
             findings.Require(isDelivered || isExcused, "every peer that would accept a broadcast gets it", $"{what} is missing");
         }
+    }
+
+    /// <summary>Checks that a peer has delivered a broadcast's content at most once, and returns whether it has that content.</summary>
+    private static bool CheckRepeats(SimulationWorld world, int number, int peer, Findings findings)
+    {
+        var log = world.Deliveries!;
+        var validators = world.Validators!;
+        var same = Enumerable.Range(0, log.Broadcasts)
+            .Where(each => log.IsPublished(each) && validators.ContentOf(each) == validators.ContentOf(number))
+            .ToArray();
+        var delivered = same.Count(each => log.OriginOf(each) != peer && log.LatencyMicros(peer, each) > 0);
+        findings.Require(delivered <= 1, "a content is delivered once", $"that of broadcast {number} came {delivered} times at {peer}");
+        return delivered > 0 || same.Any(each => log.OriginOf(each) == peer && validators.ContentIdAt(peer, each) is not null);
     }
 
     /// <summary>
@@ -73,17 +86,13 @@ internal sealed class ValidationRun(ulong seed, CancellationToken stop)
     {
         var origin = world.Peers[world.Deliveries!.OriginOf(number)];
         var supernodes = origin.Local!.Peer.Neighbours.Role?.Supernodes.Select(supernode => world.Directory.IndexOf(supernode.Id)) ?? [];
-        if (origin.IsLeaf
-            && supernodes.All(each => !world.Validators!.Accepts(each, number, origin.Index) || HasMuted(world, each, number)))
+        if (origin.IsLeaf && supernodes.All(each => !world.Validators!.Accepts(each, number, origin.Index)))
             return true;
 
         return (receiver.IsLeaf ? world.Validation!.PrimariesOf(receiver.Index) : [receiver.Index]).Any(server =>
             world.Deliveries.LatencyMicros(server, number) == 0
             && world.Validation!.RejectedIn(number).Any(subtree => subtree.Contains(world.Contacts[server].Id)));
     }
-
-    private static bool HasMuted(SimulationWorld world, int peer, int number) =>
-        world.Validation!.MutedBy(peer).Contains(world.Contacts[world.Deliveries!.OriginOf(number)].Id);
 
     private static void CheckBlame(SimulationWorld world, SimulatedPeer peer, Findings findings)
     {

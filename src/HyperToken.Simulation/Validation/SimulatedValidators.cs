@@ -15,11 +15,14 @@ namespace HyperToken.Simulation.Validation;
 internal sealed class SimulatedValidators(SimulationOptions options, Contact[] contacts, Instant start)
 {
     /// <summary>
-    /// The share of the broadcasts that a strict validator rejects or a doubtful one ignores, and of peers that a peer bans.
+    /// The share of the broadcasts that a validator rejects, ignores or drops if it is odd in that way, and of peers that a peer bans.
     /// </summary>
     private const double Disliked = 0.3;
 
     private const int InternalEvery = 4;
+
+    /// <summary>The broadcasts between two internal ones have the same content, once in this many times.</summary>
+    private const int RepeatedEvery = 3;
 
     private static readonly TimeSpan Outage = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan SlowAnswer = TimeSpan.FromMilliseconds(300);
@@ -39,11 +42,13 @@ internal sealed class SimulatedValidators(SimulationOptions options, Contact[] c
         IsBanned,
         IsRejected,
         IsIgnored,
+        IsPicky,
+        IsDropped,
     }
 
     public ValidatorConduct ConductOf(int peer) =>
         !Chance(options.Validators, peer, Draw.HasValidator) ? ValidatorConduct.None
-        : !Chance(options.OddValidators, peer, Draw.IsOdd) ? ValidatorConduct.Honest
+        : !Chance(options.OddValidators, peer, Draw.IsOdd) ? OrdinaryConductOf(peer)
         : Odd[StatelessRandom.Below(StatelessRandom.Bits(_seed, (ulong)peer, (ulong)Draw.Oddity), Odd.Length)];
 
     /// <summary>All peers that ban, ban the same ones. That cuts off more paths than independent bans would.</summary>
@@ -58,9 +63,18 @@ internal sealed class SimulatedValidators(SimulationOptions options, Contact[] c
     /// <summary>Whether the broadcast with this number is the overlay's own, such as an order, which nothing may hold up.</summary>
     public bool IsInternal(int number) => options.OddValidators > 0 && number % InternalEvery == 0;
 
+    /// <summary>Returns the content that a broadcast shares with others, or null if validators give it no content id.</summary>
+    public int? ContentOf(int number) =>
+        options.OddValidators > 0 && !IsInternal(number) && number / InternalEvery % RepeatedEvery == 0 ? number / InternalEvery : null;
+
+    /// <summary>Returns the content id under which a peer's validator accepts a broadcast, or null.</summary>
+    public MessageId? ContentIdAt(int peer, int number) => ConductOf(peer) == ValidatorConduct.None
+        ? null
+        : VerdictOn(number, ConductOf(peer), Instant.Never)?.ContentIdFor(DeliveryLog.RepeatedType);
+
     /// <summary>Whether a peer's validator and bans let a broadcast pass, sooner or later.</summary>
     public bool Accepts(int peer, int number, int origin) =>
-        IsInternal(number) || (!Bans(peer, origin) && VerdictOn(number, ConductOf(peer), Instant.Never) == MessageVerdict.Accept);
+        IsInternal(number) || (!Bans(peer, origin) && VerdictOn(number, ConductOf(peer), Instant.Never)?.Kind == VerdictKind.Accept);
 
     /// <summary>Returns the answer of a peer's validator and how long it takes, or null if it never comes.</summary>
     public (Validated Answer, TimeSpan Delay)? Answer(int peer, ValidationWanted request, Instant now)
@@ -78,13 +92,17 @@ internal sealed class SimulatedValidators(SimulationOptions options, Contact[] c
         return (new Validated(request, verdicts), conduct == ValidatorConduct.Slow ? SlowAnswer : TimeSpan.Zero);
     }
 
+    private ValidatorConduct OrdinaryConductOf(int peer) =>
+        Chance(options.OddValidators / 2, peer, Draw.IsPicky) ? ValidatorConduct.Picky : ValidatorConduct.Honest;
+
     private MessageVerdict? VerdictOn(int number, ValidatorConduct conduct, Instant now) => conduct switch
     {
         ValidatorConduct.Strict when Chance(Disliked, number, Draw.IsRejected) => Junk.Verdict,
         ValidatorConduct.Doubtful when Chance(Disliked, number, Draw.IsIgnored) => MessageVerdict.Ignore,
+        ValidatorConduct.Picky when Chance(Disliked, number, Draw.IsDropped) => MessageVerdict.Drop,
         ValidatorConduct.Failing when now < start + Outage => MessageVerdict.Failure,
         ValidatorConduct.Hanging => null,
-        _ => MessageVerdict.Accept,
+        _ => ContentOf(number) is { } content ? MessageVerdict.AcceptOnce(BitConverter.GetBytes(content)) : MessageVerdict.Accept,
     };
 
     private bool Chance(double share, int subject, Draw draw) =>
@@ -100,6 +118,9 @@ internal enum ValidatorConduct
 
     /// <summary>It rejects some.</summary>
     Strict,
+
+    /// <summary>It drops some.</summary>
+    Picky,
 
     /// <summary>It ignores some, however often it is asked.</summary>
     Doubtful,

@@ -18,7 +18,7 @@ public sealed class ValidationMetricsTests() : LiveTestKit("hypertoken.broadcast
         using var observer = new Observer(peer);
 
         Assert.Equal(
-            ["accepted", "rejected", "ignored", "failed", "timedOut", "overflow", "muted", "addressMuted", "banned"],
+            ["accepted", "rejected", "dropped", "ignored", "failed", "timedOut", "overflow", "muted", "banned"],
             observer.Observe().Where(each => each.Name == Outcomes).Select(each => each.Tags.Replace("hypertoken.outcome=", "")));
     }
 

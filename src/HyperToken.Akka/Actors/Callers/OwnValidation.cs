@@ -53,10 +53,14 @@ internal sealed class OwnValidation(PeerId self, ApplicationValidator<EnvelopeBo
 
     private void Finish(Publication publication, MessageVerdict? verdict)
     {
-        if (verdict?.Kind == VerdictKind.Accept)
-            queue.Add(publication);
-        else
+        if (verdict?.Kind != VerdictKind.Accept)
+        {
             Refuse(publication, new BroadcastRejectedException(validator.Describe(verdict), verdict?.Reason, verdict?.Cause));
+            return;
+        }
+
+        publication.ContentId = verdict.ContentIdFor(publication.Type);
+        queue.Add(publication);
     }
 
     private void Refuse(Publication publication, Exception cause)

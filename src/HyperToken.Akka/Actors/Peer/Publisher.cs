@@ -58,7 +58,7 @@ internal sealed class Publisher(
         {
             _outbox.AddNumbered(publication.NumberedMessage!);
             Trace(publication.NumberedMessage!);
-            protocols.OnOwnBroadcast(publication);
+            OnPublished(publication, new Instant(publication.NumberedMessage!.CreatedMicros));
         }
     }
 
@@ -219,6 +219,14 @@ internal sealed class Publisher(
             publication.Fail(PeerRequestHandler.CrashResponse(crash).Cause);
             throw;
         }
+
+        OnPublished(publication, now);
+    }
+
+    private void OnPublished(Publication publication, Instant now)
+    {
+        if (publication.ContentId is { } contentId)
+            peer.Features.Broadcasts.MarkContentSeen(contentId, now);
 
         protocols.OnOwnBroadcast(publication);
     }

@@ -50,11 +50,11 @@ internal sealed class ValidationHost(
     private void Report(AuthorMuted muted)
     {
         var (origin, clientId) = muted.Author;
-        var who = muted.IsWholeAddress ? $"all peers at the address of peer {origin}"
-            : clientId is null ? $"peer {origin}"
-            : $"client {clientId} of relay {origin}";
+        var who = clientId is null ? $"peer {origin}" : $"client {clientId} of relay {origin}";
         log.Warning(
-            "Peer {Peer} mutes {Author} for {Seconds} s, because the validator has rejected too many broadcasts. The last: {Reason}",
-            peerName, who.ReplaceLineEndings(" "), settings.MuteFor.TotalSeconds, muted.Reason.ReplaceLineEndings(" "));
+            "Peer {Peer} mutes {Author} for {Seconds} s for the type {Type}, because the validator has rejected too many broadcasts "
+            + "{Source}. The last: {Reason}",
+            peerName, who.ReplaceLineEndings(" "), settings.MuteFor.TotalSeconds, muted.Type.ReplaceLineEndings(" "),
+            muted.IsOnProbation ? "from its address" : "of that type", muted.Reason.ReplaceLineEndings(" "));
     }
 }

@@ -35,6 +35,7 @@ internal sealed class ApplicationValidator<TSubject>(
     public string Describe(MessageVerdict? verdict) => verdict?.Kind switch
     {
         VerdictKind.Reject => $"The validator has rejected the message: {verdict.Reason}",
+        VerdictKind.Drop => "The validator has dropped the message.",
         VerdictKind.Ignore => "The validator cannot judge the message now.",
         VerdictKind.Failure => $"The validator has failed: {verdict.Cause?.Message}",
         _ => $"The validator has given no verdict within {timeout.TotalSeconds} s.",

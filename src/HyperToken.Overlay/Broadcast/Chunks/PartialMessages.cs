@@ -123,6 +123,13 @@ internal sealed class PartialMessages
         return null;
     }
 
+    /// <summary>Drops a message that this peer does not want. Otherwise it would keep requesting the chunks that it refuses.</summary>
+    public void Discard(in MessageId id, Turn turn)
+    {
+        if (_messages?.GetValueOrDefault(id) is { } message)
+            Drop(id, message, turn.Now, turn.Output);
+    }
+
     /// <summary>Requests late chunks, and drops messages whose chunks have expired on all peers.</summary>
     public void Advance(Turn turn)
     {
@@ -222,10 +229,15 @@ internal sealed class PartialMessages
     private void GiveUp(int index, Instant now, IPeerOutput? output)
     {
         var (id, message) = _messages!.GetAt(index);
-        _givenUp ??= new SeenCache(_memory.Keeps, MaxMessages);
-        _givenUp.Add(id, now);
         _counters.LargeGivenUp++;
         _memory.WatchLosses().OnAbandoned(message, now);
+        Drop(id, message, now, output);
+    }
+
+    private void Drop(in MessageId id, PartialMessage message, Instant now, IPeerOutput? output)
+    {
+        _givenUp ??= new SeenCache(_memory.Keeps, MaxMessages);
+        _givenUp.Add(id, now);
         Remove(id, message);
         output?.Signal(new PartsGivenUp(id));
     }

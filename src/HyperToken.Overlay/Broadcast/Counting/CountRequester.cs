@@ -1,6 +1,7 @@
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Broadcast.Tree;
+using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Wire;
@@ -65,6 +66,15 @@ internal sealed class CountRequester(
 
     private void OnWant(HeldMessage held, CountRequest request, Turn turn)
     {
+        // A leaf gets a large message after this peer's verdict, and is asked until then.
+        if (request.Contact.Mode == ContactMode.Leaf && held.Withholding != Withholding.None)
+        {
+            if (held.Withholding == Withholding.AsJunk)
+                held.Reach!.Record(request, CountState.Answered, reached: 0);
+
+            return;
+        }
+
         if (turn.Now - request.LastPayloadAt < ((1 << request.Payloads) * TreeWait) + congestion.RepairPatience)
             return;
 

@@ -217,6 +217,9 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
     public QueueReport ReportFor(Contact to) =>
         to.Mode == ContactMode.Leaf ? new QueueReport(DelayForLeaves, Longer(OwnReport.Peak, _network.Peak)) : OwnReport;
 
+    /// <summary>Adds this peer's report to a digest. One without a report says that the lines are idle.</summary>
+    public DigestFrame WithReportFor(Contact to, DigestFrame digest) => IsCongested ? digest with { Queue = ReportFor(to) } : digest;
+
     public void OnReport(Contact from, QueueReport report, Turn turn)
     {
         if (from.Mode == ContactMode.Leaf || (_reports is null && report == default))

@@ -51,6 +51,10 @@ internal sealed class LeafService
         return 0;
     }
 
+    /// <summary>Returns the header of a payload for a leaf.</summary>
+    public static HopHeader HeaderOf(HeldMessage held) =>
+        new(held.Id, BroadcastPlan.Supernode, TimeToLive: 0, byte.CreateSaturating(held.Hops + 1));
+
     /// <summary>Sends an announced message to a leaf that requests it, within the leaf's rate limit.</summary>
     public void OnWant(Contact leaf, MessageId id, Turn turn)
     {
@@ -84,7 +88,6 @@ internal sealed class LeafService
     }
 
     /// <summary>Builds the frame for a leaf. An old message must have arrived here by repair, so it gets a repair header.</summary>
-    private static BroadcastFrame PayloadOf(HeldMessage held, Instant now) => held.AgeAt(now) >= RepairAgeThreshold
-        ? new(held.RepairHeader(now), held.Envelope)
-        : new(new HopHeader(held.Id, BroadcastPlan.Supernode, TimeToLive: 0, (byte)Math.Min(byte.MaxValue, held.Hops + 1)), held.Envelope);
+    private static BroadcastFrame PayloadOf(HeldMessage held, Instant now) =>
+        new(held.AgeAt(now) >= RepairAgeThreshold ? held.RepairHeader(now) : HeaderOf(held), held.Envelope);
 }

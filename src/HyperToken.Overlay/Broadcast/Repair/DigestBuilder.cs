@@ -27,15 +27,16 @@ internal sealed class DigestBuilder
 
     /// <summary>
     /// Lists the messages at the indexes from <paramref name="first"/> to <paramref name="end"/>, exclusive, without those
-    /// of another age, or without a signature, unless the receiver <paramref name="acceptsUnsigned"/>.
+    /// of another age, and those that are not for the <paramref name="recipient"/>.
     /// </summary>
     public StreamRanges[] Build(
-        MessageRing window, int first, int end, TimeSpan maxAge, Instant now, bool acceptsUnsigned = false, TimeSpan minAge = default)
+        MessageRing window, int first, int end, TimeSpan maxAge, Instant now, DigestRecipient recipient = default,
+        TimeSpan minAge = default)
     {
         for (var position = first; position < end; position++)
         {
             ref readonly var message = ref window.EntryAt(position);
-            if (message.MaySend(acceptsUnsigned) && message.AgeAt(now) is var age && age >= minAge && age < maxAge)
+            if (message.MayListFor(recipient) && message.AgeAt(now) is var age && age >= minAge && age < maxAge)
                 Include(message.Stream, position);
         }
 

@@ -26,9 +26,9 @@ internal sealed class DigestComparer
     /// <param name="since">The start of the time that the digest covers.</param>
     /// <param name="checksAll">Whether to check all messages since then instead of only the newest.</param>
     /// <param name="now">The current time.</param>
-    /// <param name="acceptsUnsigned">Whether messages without a signature count as missing.</param>
+    /// <param name="recipient">Only messages that may be listed for it count as missing.</param>
     public bool IsMissingAny(
-        DigestFrame digest, MessageRing window, Instant since, bool checksAll, Instant now, bool acceptsUnsigned = false)
+        DigestFrame digest, MessageRing window, Instant since, bool checksAll, Instant now, DigestRecipient recipient)
     {
         var first = window.FirstIndexSince(since);
         return FindMissing(
@@ -37,7 +37,7 @@ internal sealed class DigestComparer
             checksAll ? first : Math.Max(first, window.FirstIndexSince(now - MinAge) - SampleSize),
             maxCount: 1,
             now,
-            acceptsUnsigned).Count > 0;
+            recipient).Count > 0;
     }
 
     /// <summary>Returns the ascending indexes of the messages that arrived here some seconds ago and that a digest lacks.</summary>
@@ -46,10 +46,10 @@ internal sealed class DigestComparer
     /// <param name="since">The start of the time that the digest covers.</param>
     /// <param name="maxCount">The maximum number of messages to return.</param>
     /// <param name="now">The current time.</param>
-    /// <param name="acceptsUnsigned">Whether messages without a signature count as missing.</param>
+    /// <param name="recipient">Only messages that may be listed for it count as missing.</param>
     public IReadOnlyList<int> FindMissing(
-        DigestFrame digest, MessageRing window, Instant since, int maxCount, Instant now, bool acceptsUnsigned = false) =>
-        FindMissing(digest, window, window.FirstIndexSince(since), maxCount, now, acceptsUnsigned);
+        DigestFrame digest, MessageRing window, Instant since, int maxCount, Instant now, DigestRecipient recipient) =>
+        FindMissing(digest, window, window.FirstIndexSince(since), maxCount, now, recipient);
 
     /// <summary>
     /// Estimates how much later messages arrive here than at the sender of a digest, from the latest messages that both have. Other
@@ -67,7 +67,7 @@ internal sealed class DigestComparer
     }
 
     private IReadOnlyList<int> FindMissing(
-        DigestFrame digest, MessageRing window, int first, int maxCount, Instant now, bool acceptsUnsigned)
+        DigestFrame digest, MessageRing window, int first, int maxCount, Instant now, DigestRecipient recipient)
     {
         var before = now - MinAge;
         var end = window.FirstIndexSince(before);
@@ -79,7 +79,7 @@ internal sealed class DigestComparer
         for (var index = first; index < end; index++)
         {
             ref readonly var message = ref window.EntryAt(index);
-            if (!message.MaySend(acceptsUnsigned) || Holds(digest.Streams, message))
+            if (!message.MayListFor(recipient) || Holds(digest.Streams, message))
                 continue;
 
             // Messages may arrive late at the sender, for example on a busy machine. They are not missing, so allow for its delay.

@@ -142,7 +142,8 @@ internal sealed class DigestSender(
 
         // The oldest messages may have just expired at the receiver, which would take that for a difference.
         var maxAge = settings.Window * 31 / 32;
-        var summary = scratch.DigestSummarizer.Build(Window, first, end, maxAge, turn.Now, signatures.AcceptsUnsigned(to), MinAge, salt);
+        var recipient = DigestRecipient.Of(to, signatures);
+        var summary = scratch.DigestSummarizer.Build(Window, first, end, maxAge, turn.Now, recipient, MinAge, salt);
         Send(to, Empty with { Summary = summary, SpanMillis = SpanSince(since, turn.Now) }, turn);
         return true;
     }
@@ -168,12 +169,12 @@ internal sealed class DigestSender(
     }
 
     private StreamRanges[] List(int first, int end, Contact to, Instant now) =>
-        scratch.DigestBuilder.Build(Window, first, end, settings.Window, now, signatures.AcceptsUnsigned(to), MinAge);
+        scratch.DigestBuilder.Build(Window, first, end, settings.Window, now, DigestRecipient.Of(to, signatures), MinAge);
 
     private void Send(Contact to, DigestFrame digest, Turn turn)
     {
         counters.DigestsSent++;
-        turn.Output.Send(to, congestion.IsCongested ? digest with { Queue = congestion.ReportFor(to) } : digest);
+        turn.Output.Send(to, congestion.WithReportFor(to, digest));
     }
 
     /// <summary>

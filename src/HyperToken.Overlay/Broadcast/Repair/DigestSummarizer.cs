@@ -17,13 +17,13 @@ internal sealed class DigestSummarizer
 
     /// <summary>Summarizes the messages that <see cref="DigestBuilder"/> would list.</summary>
     public DigestSummary Build(
-        MessageRing window, int first, int end, TimeSpan maxAge, Instant now, bool acceptsUnsigned, TimeSpan minAge, uint salt)
+        MessageRing window, int first, int end, TimeSpan maxAge, Instant now, DigestRecipient recipient, TimeSpan minAge, uint salt)
     {
         _bytes.Clear();
         for (var index = first; index < end; index++)
         {
             ref readonly var message = ref window.EntryAt(index);
-            if (!message.MaySend(acceptsUnsigned) || message.AgeAt(now) >= maxAge || message.AgeAt(now) < minAge)
+            if (!message.MayListFor(recipient) || message.AgeAt(now) >= maxAge || message.AgeAt(now) < minAge)
                 continue;
 
             var fingerprint = FingerprintOf(message, salt);
@@ -38,13 +38,13 @@ internal sealed class DigestSummarizer
     /// <param name="window">The messages that this peer has.</param>
     /// <param name="since">The summary should have the messages that arrived here from this time on.</param>
     /// <param name="until">The end of that period.</param>
-    /// <param name="acceptsUnsigned">Whether messages without a signature count as missing.</param>
+    /// <param name="recipient">Only messages that may be listed for it count as missing.</param>
     /// <returns>
     /// Whether the summary has a message that the window lacks, and the ascending indexes of the messages that it should have but omits.
     /// The list is valid until the next call.
     /// </returns>
     public (bool HasUnknown, List<int> Omitted) Compare(
-        DigestSummary summary, MessageRing window, Instant since, Instant until, bool acceptsUnsigned)
+        DigestSummary summary, MessageRing window, Instant since, Instant until, DigestRecipient recipient)
     {
         _isMatched.Clear();
         _omitted.Clear();
@@ -64,7 +64,7 @@ internal sealed class DigestSummarizer
                 _isMatched[fingerprint] = true;
                 unknown = wasMatched ? unknown : unknown - 1;
             }
-            else if (message.ReceivedAt >= since && message.ReceivedAt < until && message.MaySend(acceptsUnsigned))
+            else if (message.ReceivedAt >= since && message.ReceivedAt < until && message.MayListFor(recipient))
                 _omitted.Add(index);
         }
 

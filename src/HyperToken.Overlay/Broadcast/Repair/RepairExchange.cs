@@ -243,7 +243,7 @@ internal sealed class RepairExchange : IPeerFeature
         for (var index = 0; index < _memory.Window.Count; index++)
         {
             var message = _memory.Window[index];
-            if (!wanted.AnyIn(message))
+            if (!wanted.AnyIn(message) || (from.Mode == ContactMode.Leaf && message.Withholding != Withholding.None))
                 continue;
 
             var lineRate = _congestion.RepairRateFor(message.AgeAt(turn.Now));
@@ -370,7 +370,7 @@ internal sealed class RepairExchange : IPeerFeature
         var since = turn.Now - span;
         var until = turn.Now - (DigestComparer.MinAge + _congestion.RepairPatience);
         var (hasUnknown, omitted) = _scratch.DigestSummarizer.Compare(
-            summary, _memory.Window, since, until, _signatures.AcceptsUnsigned(from));
+            summary, _memory.Window, since, until, DigestRecipient.Of(from, _signatures));
 
         // Only a list shows whether the sender just lags behind. Messages that are much older leave no such doubt.
         var margin = Durations.Shorter(_settings.ActiveFor, _memory.ActualKeepTime / 12);
@@ -401,8 +401,8 @@ internal sealed class RepairExchange : IPeerFeature
             return false;
 
         var isFull = span > _settings.ActiveFor;
-        var acceptsUnsigned = _signatures.AcceptsUnsigned(server);
-        if (!_scratch.DigestComparer.IsMissingAny(digest, _memory.Window, turn.Now - span, isFull, turn.Now, acceptsUnsigned))
+        var recipient = DigestRecipient.Of(server, _signatures);
+        if (!_scratch.DigestComparer.IsMissingAny(digest, _memory.Window, turn.Now - span, isFull, turn.Now, recipient))
             return false;
 
         if (!isFull || !_sender.TrySendExtraFull(server, wantsReply: false, turn))
@@ -418,7 +418,7 @@ internal sealed class RepairExchange : IPeerFeature
     private bool TryOfferToLeaf(Contact leaf, DigestFrame digest, TimeSpan span, Turn turn)
     {
         var lacking = _scratch.DigestComparer.FindMissing(
-            digest, _memory.Window, turn.Now - span, _settings.MaxDigestMessages, turn.Now);
+            digest, _memory.Window, turn.Now - span, _settings.MaxDigestMessages, turn.Now, DigestRecipient.Leaf);
         if (lacking.Count > 0)
             _sender.SendSelected(leaf, lacking, turn);
 

@@ -15,6 +15,7 @@ namespace HyperToken.Overlay.Broadcast.Validation;
 /// <param name="offenders">The authors that are banned or muted.</param>
 /// <param name="declines">Answers the senders of messages that do not pass.</param>
 /// <param name="declined">Disposes of these messages.</param>
+/// <param name="withheld">Keeps the chunks of large messages from leaves until their verdict.</param>
 /// <param name="pass">Delivers and forwards a task whose messages were all accepted.</param>
 /// <param name="counters">The counters to update.</param>
 internal sealed class BroadcastFilter(
@@ -24,6 +25,7 @@ internal sealed class BroadcastFilter(
     Offenders offenders,
     Declines declines,
     DeclinedMessages declined,
+    WithheldChunks withheld,
     Action<ValidationTask, Turn> pass,
     PeerCounters counters)
     : IPeerFeature
@@ -51,7 +53,7 @@ internal sealed class BroadcastFilter(
     /// <summary>The number of messages that are held back.</summary>
     public int Count => Queue.Count + _large.Count;
 
-    public Instant NextDeadline => Instant.Min(Queue.NextDeadline, _large.NextDeadline);
+    public Instant NextDeadline => Instant.EarliestOf(Queue.NextDeadline, _large.NextDeadline, withheld.NextDeadline);
 
     /// <summary>Whether a message is neither delivered nor missing, because it is held back or was dropped.</summary>
     public bool Knows(in MessageId id) => Queue.Find(id) is not null || declines.FindDropped(id) is not null;
@@ -102,8 +104,21 @@ internal sealed class BroadcastFilter(
     public bool TryHoldBack(in Arrival arrival, Turn turn) =>
         !memory.HasReceived(arrival.Envelope.Stream, arrival.Messages[0].Sequence) && TryHoldBack(arrival, arrival.Messages, turn);
 
+    /// <inheritdoc cref="WithheldChunks.OnChunk"/>
+    public void OnChunk(HeldMessage held, EnvelopeBody chunk, Instant now)
+    {
+        if (IsJudged(chunk))
+            withheld.OnChunk(held, chunk, now);
+    }
+
     /// <summary>Takes a large message over that its last chunk has just completed, unless it may be delivered at once.</summary>
-    public bool TryHoldBackLarge(EnvelopeBody whole, in Arrival lastChunk, Turn turn) => TryHoldBack(lastChunk, [whole], turn);
+    public bool TryHoldBackLarge(EnvelopeBody whole, in Arrival lastChunk, Turn turn)
+    {
+        if (IsJudged(whole))
+            withheld.OnComplete(lastChunk.Messages[0]);
+
+        return TryHoldBack(lastChunk, [whole], turn);
+    }
 
     public void OnSignal(PeerSignal signal, Turn turn)
     {
@@ -112,7 +127,7 @@ internal sealed class BroadcastFilter(
             return;
 
         // A late answer counts, but one without a verdict must not end a later attempt.
-        if (!ReferenceEquals(task.Request, request) && !verdicts.Any(verdict => verdict?.Kind is VerdictKind.Accept or VerdictKind.Reject))
+        if (!ReferenceEquals(task.Request, request) && !verdicts.Any(verdict => verdict?.IsFinal == true))
             return;
 
         if (turn.Now < request.Deadline)
@@ -136,7 +151,11 @@ internal sealed class BroadcastFilter(
             else
                 EndAttempt(task, ValidationOutcome.TimedOut, turn);
         }
+
+        withheld.Advance(turn);
     }
+
+    private bool IsJudged(EnvelopeBody message) => HasValidator && InternalMessageTypes.IsForApplication(message.Type, message.ClientId);
 
     private ValidationQueue QueueOf(ValidationTask task) => task.IsLarge ? _large : Queue;
 
@@ -147,7 +166,7 @@ internal sealed class BroadcastFilter(
 
         var outcomes = new ValidationOutcome?[messages.Length];
         for (var i = 0; i < messages.Length; i++)
-            outcomes[i] = OutcomeWithoutValidator(messages[i], arrival.From, turn);
+            outcomes[i] = OutcomeWithoutValidator(messages[i], turn);
 
         var task = new ValidationTask(arrival, messages, outcomes);
         if (task.SharedFate == Fate.Pass)
@@ -169,11 +188,11 @@ internal sealed class BroadcastFilter(
     }
 
     /// <summary>Returns null if the validator has to judge the message. It never sees chunks, nor the overlay's own messages.</summary>
-    private ValidationOutcome? OutcomeWithoutValidator(EnvelopeBody message, Contact from, Turn turn)
+    private ValidationOutcome? OutcomeWithoutValidator(EnvelopeBody message, Turn turn)
     {
         if (!InternalMessageTypes.IsForApplication(message.Type, message.ClientId))
             return ValidationOutcome.Accepted;
-        if (offenders.RefusalOf(message, from, turn) is not { } refusal)
+        if (offenders.RefusalOf(message, turn) is not { } refusal)
             return HasValidator && message.Chunk is null ? null : ValidationOutcome.Accepted;
 
         counters.CountValidation(refusal);
@@ -214,8 +233,7 @@ internal sealed class BroadcastFilter(
     {
         // The ban may have begun while the validator was at work.
         var outcome = turn.Neighbours.Bans.Covers(message, turn.Now) ? ValidationOutcome.Banned : verdict.Outcome;
-        task.Outcomes[message.Sequence - task.Messages[0].Sequence] = outcome;
-        task.Reason = verdict.Reason ?? task.Reason;
+        task.Record(message, outcome, verdict);
         counters.CountValidation(outcome);
     }
 
@@ -240,6 +258,9 @@ internal sealed class BroadcastFilter(
 
     private void Settle(ValidationTask task, Turn turn)
     {
+        if (task.IsLarge)
+            withheld.Settle(task.Arrival.Messages[0], task.SharedFate == Fate.Junk, turn);
+
         switch (task.SharedFate)
         {
             case Fate.Pass:

@@ -6,7 +6,8 @@ namespace HyperToken.Overlay.Broadcast.Validation;
 
 /// <summary>Disposes of the envelopes that do not pass, so that neither other peers nor other messages suffer for them.</summary>
 internal sealed class DeclinedMessages(
-    MessageMemory memory, Forwarder forwarder, Declines declines, Offenders offenders, PeerCounters counters)
+    MessageMemory memory, Forwarder forwarder, Declines declines, Offenders offenders, PartialMessages partial, WithheldChunks withheld,
+    PeerCounters counters)
 {
     /// <summary>Releases everybody who waits for this peer to pass an envelope on. It does so once for each task.</summary>
     public void Decline(ValidationTask task, Turn turn)
@@ -27,7 +28,7 @@ internal sealed class DeclinedMessages(
             Declines.AnswerSenders(task, turn);
 
         // Nobody can take a supernode's place for its leaves, so they judge for themselves what it has not found to be junk.
-        if (!task.IsLarge && !task.LacksOnlyJunk && task.Outcomes[0] != ValidationOutcome.AddressMuted)
+        if (!task.IsLarge && !task.LacksOnlyJunk)
             forwarder.SendToPrimaryLeaves(task.Arrival, turn);
 
         task.MarkDeclined();
@@ -83,7 +84,11 @@ internal sealed class DeclinedMessages(
     private void DropMessageOfChunk(ValidationTask chunk, Turn turn)
     {
         var whole = Chunk.WholeOf(chunk.Messages[0], payload: default);
-        if (memory.TryRecordReassembled(whole, turn.Now) == MemoryVerdict.New)
-            turn.Signal(new BroadcastsDeclined([whole], chunk.Outcomes[0]!.Value, chunk.Arrival.Header.Height));
+        if (memory.TryRecordReassembled(whole, turn.Now) != MemoryVerdict.New)
+            return;
+
+        turn.Signal(new BroadcastsDeclined([whole], chunk.Outcomes[0]!.Value, chunk.Arrival.Header.Height));
+        partial.Discard(whole.Id, turn);
+        withheld.Settle(chunk.Messages[0], chunk.SharedFate == Fate.Junk, turn);
     }
 }

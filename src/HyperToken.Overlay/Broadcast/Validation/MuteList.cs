@@ -1,7 +1,7 @@
 namespace HyperToken.Overlay.Broadcast.Validation;
 
 /// <summary>Counts the junk of each sender, and mutes one that exceeds its allowance for a while.</summary>
-/// <param name="allowance">The number of junk messages in a minute that a sender is forgiven.</param>
+/// <param name="allowance">The number of offences in a minute that a sender is forgiven.</param>
 /// <param name="muteFor">How long a sender stays muted.</param>
 internal sealed class MuteList<TSender>(int allowance, TimeSpan muteFor)
     where TSender : notnull
@@ -14,8 +14,8 @@ internal sealed class MuteList<TSender>(int allowance, TimeSpan muteFor)
 
     public bool IsMuted(TSender sender, Instant now) => _recent.Count > 0 && now < Find(sender)?.MutedUntil;
 
-    /// <summary>Counts one junk message, and returns whether that has muted its sender.</summary>
-    public bool Count(TSender sender, Instant now)
+    /// <summary>Counts a sender's offences, and returns whether that has muted it.</summary>
+    public bool Count(TSender sender, int count, Instant now)
     {
         var offences = Find(sender) ?? new Offences(new TokenBucket(allowance, TimeSpan.FromMinutes(1) / allowance));
         if (_recent.Count >= HalfCapacity)
@@ -25,7 +25,7 @@ internal sealed class MuteList<TSender>(int allowance, TimeSpan muteFor)
         }
 
         _recent[sender] = offences;
-        if (now < offences.MutedUntil || offences.TryForgive(now))
+        if (now < offences.MutedUntil || offences.TryForgive(count, now))
             return false;
 
         offences.MutedUntil = now + muteFor;
@@ -40,6 +40,13 @@ internal sealed class MuteList<TSender>(int allowance, TimeSpan muteFor)
 
         public Instant MutedUntil { get; set; }
 
-        public bool TryForgive(Instant now) => _allowance.TryTake(now);
+        public bool TryForgive(int count, Instant now)
+        {
+            var forgiven = 0;
+            while (forgiven < count && _allowance.TryTake(now))
+                forgiven++;
+
+            return forgiven == count;
+        }
     }
 }

@@ -13,24 +13,25 @@ internal sealed class Offenders(ValidationSettings settings, BroadcastSignatures
     /// <summary>An address is forgiven as much as this many authors, because a whole office may share it.</summary>
     private const int AuthorsPerAddress = 10;
 
-    private readonly MuteList<Author> _authors = new(settings.MuteAfter, settings.MuteFor);
+    /// <summary>A large message has travelled before it is judged, so it counts once for each of this many bytes.</summary>
+    private const int BytesPerOffence = 64 << 10;
 
-    /// <summary>New ids cost nothing, so their public address counts too.</summary>
+    /// <summary>Applications share a network, and have types of their own. One's verdicts must not silence another's messages.</summary>
+    private readonly MuteList<(Author Author, string Type)> _authors = new(settings.MuteAfter, settings.MuteFor);
+
+    /// <summary>
+    /// New ids cost nothing, so their public address counts too. Honest peers may share it, so an address that this list mutes is only on
+    /// probation: its authors are forgiven nothing.
+    /// </summary>
     private readonly MuteList<SiteId> _addresses = new(AuthorsPerAddress * settings.MuteAfter, settings.MuteFor);
-    private Instant _addressesMutedUntil;
 
-    /// <summary>Returns why one of the application's broadcasts is refused for its sender alone, or null.</summary>
-    public ValidationOutcome? RefusalOf(EnvelopeBody message, Contact from, Turn turn)
+    /// <summary>Returns why one of the application's broadcasts is refused without a verdict, or null.</summary>
+    public ValidationOutcome? RefusalOf(EnvelopeBody message, Turn turn)
     {
         if (turn.Neighbours.Bans.Covers(message, turn.Now))
             return ValidationOutcome.Banned;
-        if (_authors.IsMuted(Author.Of(message), turn.Now))
-            return ValidationOutcome.Muted;
 
-        // Finding the address costs a hash.
-        return turn.Now < _addressesMutedUntil && AddressOf(message, from, turn) is { } address && _addresses.IsMuted(address, turn.Now)
-            ? ValidationOutcome.AddressMuted
-            : null;
+        return _authors.IsMuted((Author.Of(message), message.Type), turn.Now) ? ValidationOutcome.Muted : null;
     }
 
     /// <summary>Counts messages that the validator has rejected against their authors.</summary>
@@ -44,16 +45,25 @@ internal sealed class Offenders(ValidationSettings settings, BroadcastSignatures
             return;
 
         foreach (var message in rejected)
-        {
-            if (_authors.Count(Author.Of(message), turn.Now))
-                Report(new AuthorMuted(Author.Of(message), IsWholeAddress: false, reason), turn);
+            Blame(message, reason, arrival.From, turn);
+    }
 
-            if (AddressOf(message, arrival.From, turn) is { } address && _addresses.Count(address, turn.Now))
-            {
-                _addressesMutedUntil = turn.Now + settings.MuteFor;
-                Report(new AuthorMuted(Author.Of(message), IsWholeAddress: true, reason), turn);
-            }
+    private void Blame(EnvelopeBody message, string reason, Contact from, Turn turn)
+    {
+        var offences = 1 + ((message.Payload.Length - 1) / BytesPerOffence);
+        var isOnProbation = false;
+        if (AddressOf(message, from, turn) is { } address)
+        {
+            _addresses.Count(address, offences, turn.Now);
+            isOnProbation = _addresses.IsMuted(address, turn.Now);
         }
+
+        var author = Author.Of(message);
+        if (!_authors.Count((author, message.Type), isOnProbation ? settings.MuteAfter + 1 : offences, turn.Now))
+            return;
+
+        counters.Mutes++;
+        turn.Signal(new AuthorMuted(author, message.Type, isOnProbation, reason));
     }
 
     /// <summary>Returns the author's public address, if the message has come straight from there. A relay's is not its clients'.</summary>
@@ -66,10 +76,4 @@ internal sealed class Offenders(ValidationSettings settings, BroadcastSignatures
     private bool IsOriginProven(in Arrival arrival) => signatures.Checks is { } checks
         ? arrival.Messages[0].Proof is not null && checks.IsGenuine(arrival.Envelope, arrival.Messages)
         : !arrival.From.IsSigned;
-
-    private void Report(AuthorMuted muted, Turn turn)
-    {
-        counters.Mutes++;
-        turn.Signal(muted);
-    }
 }

@@ -5,6 +5,7 @@ internal enum ValidationOutcome
 {
     Accepted,
     Rejected,
+    Dropped,
     Ignored,
 
     /// <summary>The validator has thrown.</summary>
@@ -14,11 +15,8 @@ internal enum ValidationOutcome
     /// <summary>The validator was not asked, because too many messages were waiting for it.</summary>
     Overflow,
 
-    /// <summary>The validator was not asked, because the author is muted.</summary>
+    /// <summary>The validator was not asked, because the author is muted for this type of message.</summary>
     Muted,
-
-    /// <summary>The validator was not asked, because the message came straight from its origin at a muted address.</summary>
-    AddressMuted,
     Banned,
 }
 

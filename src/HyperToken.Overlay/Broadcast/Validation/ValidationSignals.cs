@@ -15,7 +15,7 @@ internal sealed record Validated(ValidationWanted Request, MessageVerdict?[] Ver
 
 /// <summary>These broadcasts are not delivered, or not now. Ordered subscribers and relays must not wait for them.</summary>
 /// <param name="Messages">The messages.</param>
-/// <param name="Cause">The outcome for the first of them.</param>
+/// <param name="Cause">The outcome for the first of them. An accepted one has a content id that this peer knows.</param>
 /// <param name="Height">The height of the subtree that this peer was to serve, or 0.</param>
 internal sealed record BroadcastsDeclined(EnvelopeBody[] Messages, ValidationOutcome Cause, int Height) : PeerSignal
 {
@@ -27,11 +27,12 @@ internal sealed record BroadcastsDeclined(EnvelopeBody[] Messages, ValidationOut
 /// <summary>A direct message for this peer was dropped without a verdict, and its sender was told.</summary>
 internal sealed record DirectMessageUndecided(ValidationOutcome Cause) : PeerSignal;
 
-/// <summary>The peer begins to drop an author's broadcasts, or those from its address, without asking the validator.</summary>
+/// <summary>The peer begins to drop an author's broadcasts of one type without asking the validator.</summary>
 /// <param name="Author">The author of the last rejected message.</param>
-/// <param name="IsWholeAddress">Whether all origins at the author's address are muted, and not the author alone.</param>
+/// <param name="Type">Its type.</param>
+/// <param name="IsOnProbation">Whether the author was forgiven nothing, because too much junk has come from its address.</param>
 /// <param name="Reason">Why that message was rejected.</param>
-internal sealed record AuthorMuted(Author Author, bool IsWholeAddress, string Reason) : PeerSignal;
+internal sealed record AuthorMuted(Author Author, string Type, bool IsOnProbation, string Reason) : PeerSignal;
 
 /// <summary>The author of a broadcast: a peer, or one client of a relay, which signs for all its clients.</summary>
 internal readonly record struct Author(PeerId Origin, string? ClientId)

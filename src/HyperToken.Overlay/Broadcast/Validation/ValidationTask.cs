@@ -9,6 +9,9 @@ namespace HyperToken.Overlay.Broadcast.Validation;
 /// <param name="outcomes">The latest outcome of each message, or null while its verdict is awaited.</param>
 internal sealed class ValidationTask(Arrival arrival, EnvelopeBody[] messages, ValidationOutcome?[] outcomes)
 {
+    // Allocated on first use: most validators give no content ids.
+    private MessageId?[]? _contentIds;
+
     public Arrival Arrival { get; private set; } = arrival;
 
     public EnvelopeBody[] Messages => messages;
@@ -32,7 +35,7 @@ internal sealed class ValidationTask(Arrival arrival, EnvelopeBody[] messages, V
     public int Attempts { get; set; }
 
     /// <summary>Why the validator has rejected a message.</summary>
-    public string Reason { get; set; } = "";
+    public string Reason { get; private set; } = "";
 
     /// <summary>Whether the senders know that this peer does not forward the envelope.</summary>
     public bool IsDeclined { get; private set; }
@@ -63,10 +66,23 @@ internal sealed class ValidationTask(Arrival arrival, EnvelopeBody[] messages, V
     {
         ValidationOutcome.Accepted => Fate.Pass,
         ValidationOutcome.Rejected or ValidationOutcome.Muted => Fate.Junk,
-        ValidationOutcome.Banned => Fate.Unwanted,
-        ValidationOutcome.Overflow or ValidationOutcome.AddressMuted => Fate.Refetch,
+        ValidationOutcome.Dropped or ValidationOutcome.Banned => Fate.Unwanted,
+        ValidationOutcome.Overflow => Fate.Refetch,
         _ => Fate.Retry,
     };
+
+    /// <summary>Records the outcome of a verdict on one of the messages, and what else the verdict says.</summary>
+    public void Record(EnvelopeBody message, ValidationOutcome outcome, MessageVerdict verdict)
+    {
+        outcomes[IndexOf(message)] = outcome;
+        if (outcome == ValidationOutcome.Rejected)
+            Reason = verdict.Reason!;
+        if (verdict.ContentIdFor(message.Type) is { } contentId)
+            (_contentIds ??= new MessageId?[messages.Length])[IndexOf(message)] = contentId;
+    }
+
+    /// <summary>Returns the content id under which the validator has accepted one of the messages, or null.</summary>
+    public MessageId? ContentIdOf(EnvelopeBody message) => _contentIds?[IndexOf(message)];
 
     /// <summary>Records that others forward the envelope. If it is accepted later, it is like one that repair has brought.</summary>
     public void MarkDeclined()
@@ -83,5 +99,8 @@ internal sealed class ValidationTask(Arrival arrival, EnvelopeBody[] messages, V
             Attempts = Attempts,
             Reason = Reason,
             IsDeclined = IsDeclined,
+            _contentIds = _contentIds?[index..(index + 1)],
         });
+
+    private int IndexOf(EnvelopeBody message) => (int)(message.Sequence - messages[0].Sequence);
 }

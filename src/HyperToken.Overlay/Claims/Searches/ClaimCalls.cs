@@ -122,7 +122,7 @@ internal sealed class ClaimCalls(
         {
             if (verdict is null)
                 Withhold(request, ClaimOutcome.Busy, $"The validator has given no verdict on the {request.Noun}.", later);
-            else if (verdict.Kind == VerdictKind.Reject)
+            else if (verdict.IsRefusal)
                 Withhold(request, ClaimOutcome.Rejected, $"The validator has rejected the {request.Noun}: {verdict.Reason}", later);
             else
                 then(later);

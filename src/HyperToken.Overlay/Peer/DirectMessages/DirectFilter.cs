@@ -105,7 +105,7 @@ internal sealed class DirectFilter(BroadcastSettings settings, SeenCache deliver
         var (outcome, ids) = cause switch
         {
             ValidationOutcome.Accepted => (SendOutcome.Delivered, delivered),
-            ValidationOutcome.Rejected or ValidationOutcome.Banned => (SendOutcome.Rejected, _rejected),
+            ValidationOutcome.Rejected or ValidationOutcome.Dropped or ValidationOutcome.Banned => (SendOutcome.Rejected, _rejected),
             _ => (SendOutcome.Undecided, _undecided),
         };
         counters.CountValidation(cause);

@@ -71,6 +71,18 @@ public sealed class DirectValidationTests
     }
 
     [Fact]
+    public void A_dropped_message_should_count_as_rejected_and_a_content_id_should_hide_none()
+    {
+        Start();
+        Target.Validate(message => message.Type == Junk ? MessageVerdict.Drop : MessageVerdict.AcceptOnce("same"u8));
+
+        Assert.Equal(
+            [SendOutcome.Rejected, SendOutcome.Delivered, SendOutcome.Delivered],
+            [OutcomeOf(Send(Junk)), OutcomeOf(Send(Good)), OutcomeOf(Send(Good))]);
+        Assert.Equal([Good, Good], Target.Delivered.Select(message => message.Type));
+    }
+
+    [Fact]
     public void A_senders_messages_should_keep_their_order_and_delay_no_other_sender()
     {
         StartWithManualVerdicts();

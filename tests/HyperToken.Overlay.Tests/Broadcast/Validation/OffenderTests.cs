@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Net;
+using System.Text;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Broadcast.Validation;
@@ -15,6 +16,7 @@ namespace HyperToken.Overlay.Tests.Broadcast.Validation;
 /// <summary>Whom a peer with a key blames for junk, and what it tells their senders. All its links come from one public address.</summary>
 public sealed class OffenderTests : IDisposable
 {
+    private const string Coin = "coin";
     private const string Junk = "junk";
     private const string Good = "good";
 
@@ -31,7 +33,7 @@ public sealed class OffenderTests : IDisposable
         _peer.Peer.Peer.Neighbours.ReadLinksFrom(_links);
     }
 
-    private IEnumerable<string> Delivered => _peer.Host.Delivered.Select(each => each.Body.Type);
+    private IEnumerable<string> Delivered => _peer.Host.Delivered.Select(each => TextOf(each.Body));
 
     public void Dispose()
     {
@@ -49,8 +51,9 @@ public sealed class OffenderTests : IDisposable
 
         Receive(origin, Junk, times: 100);
         Receive(origin, Good);
-        Receive(origin, InternalMessageTypes.Topic);
-        Assert.Equal([new AuthorMuted(new Author(origin.Keys.Id, null), IsWholeAddress: false, Junk)], _peer.Host.Take<AuthorMuted>());
+        Receive(origin, InternalMessageTypes.Topic, type: InternalMessageTypes.Topic);
+        Assert.Equal(
+            [new AuthorMuted(new Author(origin.Keys.Id, null), Coin, IsOnProbation: false, Junk)], _peer.Host.Take<AuthorMuted>());
         Assert.Equal([Good, InternalMessageTypes.Topic], Delivered);
         Assert.Equal(100, _peer.Counters.ValidationsWith(ValidationOutcome.Muted));
 
@@ -106,19 +109,40 @@ public sealed class OffenderTests : IDisposable
     }
 
     [Fact]
-    public void New_ids_at_one_address_should_mute_only_what_comes_straight_from_there()
+    public void Junk_of_one_type_should_not_silence_the_other_types_of_its_author()
     {
-        for (var i = 0; i < 11; i++)
-            Receive(NewWriter(), Junk, times: Settings.MuteAfter);
-        Assert.True(Assert.Single(_peer.Host.Take<AuthorMuted>()).IsWholeAddress);
+        var player = NewWriter();
+        Receive(player, Junk, times: 100, type: "poker");
+        Receive(player, Good);
 
-        var colleague = NewWriter();
-        var frame = colleague.Write(Good, _now);
-        Receive(colleague.Contact, frame);
-        Assert.Empty(Delivered);
-
-        Receive(NewWriter().Contact, frame);
         Assert.Equal([Good], Delivered);
+    }
+
+    [Fact]
+    public void Junk_from_an_address_should_not_silence_an_honest_peer_there()
+    {
+        for (var i = 0; i < 24; i++)
+            Receive(NewWriter(), Junk, times: 30);
+
+        Receive(NewWriter(), Good, times: 30);
+
+        Assert.Equal(30, Delivered.Count());
+    }
+
+    [Fact]
+    public void An_address_beyond_its_allowance_should_be_forgiven_nothing_for_a_while()
+    {
+        for (var i = 0; i < 10; i++)
+            Receive(NewWriter(), Junk, times: Settings.MuteAfter);
+        Assert.Equal(0, _peer.Counters.Mutes);
+
+        Receive(NewWriter(), Junk);
+        Receive(NewWriter(), Junk);
+        Assert.Equal(2, _peer.Counters.Mutes);
+
+        _now += Settings.MuteFor;
+        Receive(NewWriter(), Junk);
+        Assert.Equal(2, _peer.Counters.Mutes);
     }
 
     [Fact]
@@ -130,7 +154,7 @@ public sealed class OffenderTests : IDisposable
         _peer.Peer.Peer.Neighbours.IsClusterMember = _ => true;
         _peer.Peer.Peer.Handle(new HostCommand.UseBans(bans), _now, _peer.Host);
         Receive(origin, "banned");
-        Receive(origin, InternalMessageTypes.Relay);
+        Receive(origin, InternalMessageTypes.Relay, type: InternalMessageTypes.Relay);
         Receive(origin, "of a page", clientId: "player");
         _now += TimeSpan.FromMinutes(1);
         Receive(origin, Good);
@@ -162,16 +186,19 @@ public sealed class OffenderTests : IDisposable
         Assert.Single(full.With(PeerId.Derive(2, 0), Instant.Never, end)!.At(end));
     }
 
+    private static string TextOf(EnvelopeBody message) => Encoding.UTF8.GetString(message.Payload.Span);
+
     private Writer NewWriter()
     {
         _writers.Add(new Writer());
         return _writers[^1];
     }
 
-    private void Receive(Writer origin, string type, int times = 1, Writer? from = null, string? clientId = null, bool isSigned = true)
+    private void Receive(
+        Writer origin, string text, int times = 1, Writer? from = null, string? clientId = null, bool isSigned = true, string type = Coin)
     {
         for (var i = 0; i < times; i++)
-            Receive((from ?? origin).Contact, origin.Write(type, _now, clientId, isSigned));
+            Receive((from ?? origin).Contact, origin.Write(text, _now, clientId, isSigned, type));
     }
 
     private void Receive(Contact from, BroadcastFrame frame)
@@ -179,7 +206,7 @@ public sealed class OffenderTests : IDisposable
         Assert.NotEqual(FrameVerdict.Malformed, _peer.Peer.Receive(from, frame, _now));
         foreach (var request in _peer.Host.Take<ValidationWanted>())
         {
-            var verdict = request.Messages[0].Type == Junk ? MessageVerdict.Reject(Junk) : MessageVerdict.Accept;
+            var verdict = TextOf(request.Messages[0]) == Junk ? MessageVerdict.Reject(Junk) : MessageVerdict.Accept;
             _peer.Peer.Handle(new Validated(request, [verdict]), _now);
         }
     }
@@ -192,9 +219,10 @@ public sealed class OffenderTests : IDisposable
 
         public Contact Contact => field ??= Contact.Sign(Keys, "ws://writer/overlay");
 
-        public BroadcastFrame Write(string type, Instant now, string? clientId = null, bool isSigned = true)
+        public BroadcastFrame Write(string text, Instant now, string? clientId = null, bool isSigned = true, string type = Coin)
         {
-            EnvelopeBody[] message = [new(Keys.Id, Incarnation: 1, ++_sequence, now.Micros, type, new byte[10], ClientId: clientId)];
+            var payload = Encoding.UTF8.GetBytes(text);
+            EnvelopeBody[] message = [new(Keys.Id, Incarnation: 1, ++_sequence, now.Micros, type, payload, ClientId: clientId)];
             var envelope = Envelope.Seal(message, isSigned ? new MessageSigner(Keys).SignNow(message) : null);
             var header = new HopHeader(envelope.Id, BroadcastPlan.Tree, TimeToLive: 60, Hops: 1, Height: 200);
             return new BroadcastFrame(header, Envelope.FromWire(envelope.Bytes));

@@ -46,6 +46,7 @@ public sealed class ValidatingNetworkTests
     }
 
     [Theory]
+    [InlineData("drop")]
     [InlineData("ignore")]
     [InlineData("fail")]
     [InlineData("hang")]
@@ -63,6 +64,22 @@ public sealed class ValidatingNetworkTests
         _network.RunFor(TimeSpan.FromSeconds(30));
         Assert.All(declining, node => Assert.Equal((0, 0), (node.Delivered.Count, node.Counters.PayloadsSent)));
         Assert.All(_network.Nodes, node => Assert.Equal(0, node.Peer.Peer.Features.Broadcasts.Scores.Count));
+    }
+
+    [Fact]
+    public void Dropped_messages_should_be_judged_once_and_neither_missed_nor_held_against_their_author()
+    {
+        Join(10);
+        var node = _network.Nodes[0];
+        Decline(node, "drop");
+
+        for (var i = 0; i < 50; i++)
+            Broadcast();
+        _network.RunFor(BeyondRetention);
+
+        Assert.Equal(50, node.Counters.ValidationsWith(ValidationOutcome.Dropped));
+        Assert.Equal((0, 0, 0), (node.Delivered.Count, node.Counters.Missed, node.Counters.Mutes));
+        Assert.All(Others.Skip(1), other => Assert.Equal(50, other.Delivered.Count));
     }
 
     [Fact]
@@ -167,6 +184,7 @@ public sealed class ValidatingNetworkTests
 
     [Theory]
     [InlineData("reject")]
+    [InlineData("drop")]
     [InlineData("ignore")]
     [InlineData("hang")]
     [InlineData("ban")]
@@ -187,6 +205,7 @@ public sealed class ValidatingNetworkTests
     }
 
     [Theory]
+    [InlineData("drop", 1)]
     [InlineData("ignore", 1)]
     [InlineData("hang", 1)]
     [InlineData("ban", 1)]
@@ -343,6 +362,7 @@ public sealed class ValidatingNetworkTests
         node.Validate(_ => how switch
         {
             "reject" => Junk,
+            "drop" => MessageVerdict.Drop,
             "ignore" => MessageVerdict.Ignore,
             "fail" => MessageVerdict.Failure,
             _ => null,

@@ -9,7 +9,11 @@ namespace HyperToken.Overlay.Broadcast.Repair;
 internal sealed class HeldMessage
 {
     private const long TicksPerTenth = TimeSpan.TicksPerSecond / 10;
+    private const int HousekeepingFlag = 0x80;
     private Envelope _envelope;
+
+    /// <summary>Two properties share this byte, because a further one would make every instance eight bytes longer.</summary>
+    private byte _flags;
 
     internal HeldMessage(Envelope envelope, Instant receivedAt, TimeSpan arrivalAge, MessageForm form = MessageForm.Whole)
     {
@@ -42,7 +46,18 @@ internal sealed class HeldMessage
     internal MessageForm Form { get; private set; }
 
     /// <summary>Whether this peer has published it, and it matters only to the overlay, such as a relay's heartbeat.</summary>
-    internal bool IsOwnHousekeeping { get; set; }
+    internal bool IsOwnHousekeeping
+    {
+        get => (_flags & HousekeepingFlag) != 0;
+        set => _flags = (byte)(value ? _flags | HousekeepingFlag : _flags & ~HousekeepingFlag);
+    }
+
+    /// <summary>Why this peer's leaves do not get this chunk.</summary>
+    internal Withholding Withholding
+    {
+        get => (Withholding)(_flags & ~HousekeepingFlag);
+        set => _flags = (byte)((_flags & HousekeepingFlag) | (int)value);
+    }
 
     /// <summary>What looks after a message of this peer that no other peer is known to have, unless that is its tree.</summary>
     internal Custody Custody { get; set; }
@@ -125,6 +140,10 @@ internal sealed class HeldMessage
     /// <summary>Whether a contact may get the message, given whether it accepts messages without a signature.</summary>
     internal bool MaySend(bool acceptsUnsigned) => Form != MessageForm.Forged && (acceptsUnsigned || Form != MessageForm.Unsigned);
 
+    /// <summary>Whether the digests for a contact list the message.</summary>
+    internal bool MayListFor(DigestRecipient recipient) =>
+        MaySend(recipient.AcceptsUnsigned) && (recipient.IsLeaf ? Withholding == Withholding.None : Withholding != Withholding.AsJunk);
+
     /// <summary>
     /// Returns the header for sending the message by repair. Its <c>TimeToLive</c> field carries the age in seconds, so that no peer
     /// treats the message as just published.
@@ -160,6 +179,18 @@ internal enum Custody : byte
 
     /// <summary>It is in the <see cref="Offline.OfflineBacklog"/>.</summary>
     Offline,
+}
+
+/// <summary>See <see cref="HeldMessage.Withholding"/>.</summary>
+internal enum Withholding : byte
+{
+    None = 0,
+
+    /// <summary>The validator has yet to judge the chunk's message.</summary>
+    UntilVerdict,
+
+    /// <summary>The message is junk. No digest lists the chunk, but a server that lacks it for its own verdict can fetch it.</summary>
+    AsJunk,
 }
 
 /// <summary>The form in which a message is kept.</summary>

@@ -27,6 +27,7 @@ internal sealed class MessageMemory
     private readonly StreamTable _streams;
     private PeerCounters? _counters;
     private MessageArchive? _archive;
+    private SeenCache? _contentIds;
     private Instant _evictedUntil;
 
     /// <summary>Creates an empty memory.</summary>
@@ -214,6 +215,16 @@ internal sealed class MessageMemory
     /// <summary>Marks a large message as received, after this peer has reassembled or published it.</summary>
     internal MemoryVerdict TryRecordReassembled(EnvelopeBody whole, Instant now) =>
         Admit(StreamId.Of(whole.Origin, whole.Incarnation), whole, now);
+
+    /// <summary>Remembers the content id of a broadcast that this peer delivers or publishes. Returns false if it is known.</summary>
+    internal bool TryAddContentId(MessageId contentId, Instant now)
+    {
+        _contentIds ??= new SeenCache(Keeps, _settings.MaxMessages);
+        var forgottenBefore = _contentIds.ForgottenEarly;
+        var isNew = _contentIds.Add(contentId, now);
+        Counters.ContentIdsForgotten += _contentIds.ForgottenEarly - forgottenBefore;
+        return isNew;
+    }
 
     internal LossDetector WatchLosses() => Losses ??= new LossDetector(this);
 

@@ -28,8 +28,8 @@ internal readonly struct RingEntry(HeldMessage message)
     /// <inheritdoc cref="EnvelopeIds.RangeAsArray"/>
     public SequenceRange[] RangeAsArray => _ids.RangeAsArray;
 
-    /// <inheritdoc cref="HeldMessage.MaySend"/>
-    public bool MaySend(bool acceptsUnsigned) => _maySendToAll || Message.MaySend(acceptsUnsigned);
+    /// <inheritdoc cref="HeldMessage.MayListFor"/>
+    public bool MayListFor(DigestRecipient recipient) => _maySendToAll || Message.MayListFor(recipient);
 
     /// <inheritdoc cref="HeldMessage.AgeAt"/>
     public TimeSpan AgeAt(Instant now) => now - ReceivedAt + HeldMessage.FromTenths(_arrivalAgeTenths);
