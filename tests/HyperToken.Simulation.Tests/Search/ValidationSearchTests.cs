@@ -24,6 +24,32 @@ public sealed class ValidationSearchTests
     public void A_leaf_that_changes_its_primary_during_a_hanging_validation_should_get_the_message() =>
         Assert.Empty(new ValidationRun(seed: 480, default).Run());
 
+    [Fact]
+    public void The_longest_message_should_not_overflow_the_links_of_leaves_when_their_supernodes_accept_it()
+    {
+        var options = new SimulationOptions
+        {
+            Topology = Topology.Supernode,
+            Peers = 30,
+            Threads = 1,
+            Broadcasts = 1,
+            Size = 16 << 20,
+            Bandwidth = 12_500_000,
+            Validators = 1,
+            Duration = TimeSpan.FromMinutes(1),
+        };
+
+        var run = new SimulationRun(options, progress: null, default);
+        var result = run.Run();
+
+        // A publisher's own chunks wait for no verdict, and are not paced for its leaves.
+        var origin = run.World.Deliveries!.OriginOf(0);
+        var leaves = run.World.Alive.Where(peer => peer.IsLeaf && !run.World.Validation!.PrimariesOf(peer.Index).Contains(origin));
+        Assert.Equal(1, result.DeliveryRate);
+        Assert.All(leaves, leaf => Assert.InRange(leaf.Local!.Peer.Counters.Repaired, 0, 32));
+        Assert.NotEmpty(leaves);
+    }
+
     [Theory]
     [InlineData(Topology.Kademlia)]
     [InlineData(Topology.Supernode)]
