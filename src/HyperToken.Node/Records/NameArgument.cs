@@ -1,5 +1,6 @@
 using System.CommandLine;
 using HyperToken.Overlay.Claims;
+using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Node.Records;
 
@@ -10,7 +11,7 @@ internal static class NameArgument
     {
         var name = new Argument<string>("NAME")
         {
-            Description = $"The record's name, at most {NamedRecordKey.MaxNameBytes} bytes. Every byte counts, and keepers can read it",
+            Description = $"The record's name, at most {Names.MaxBytes} bytes. Every byte counts, and keepers can read it",
         };
         name.Validators.Add(result =>
         {
@@ -21,7 +22,7 @@ internal static class NameArgument
             if (entered.Contains('\uFFFD', StringComparison.Ordinal))
                 result.AddError("NAME is not UTF-8, and has lost a character; write it in UTF-8");
             else if (NamedRecordKey.FindProblem(entered) is not null)
-                result.AddError($"NAME is empty or too long; allowed: 1 to {NamedRecordKey.MaxNameBytes} bytes of UTF-8, as in profile");
+                result.AddError($"NAME is empty or too long; allowed: 1 to {Names.MaxBytes} bytes of UTF-8, as in profile");
         });
         return name;
     }

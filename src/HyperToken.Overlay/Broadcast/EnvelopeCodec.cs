@@ -162,10 +162,14 @@ internal static class EnvelopeCodec
         RequestHigh = header.Request.High,
         RequestLow = header.Request.Low,
         TimeoutMillis = header.TimeoutMillis,
+        Channel = UnsafeByteOperations.UnsafeWrap(header.Channel?.ToByteArray() ?? []),
     };
 
     private static RequestHeader FromMessage(Messages.RequestHeader header) =>
-        new((RequestPart)header.Part, new MessageId(header.RequestHigh, header.RequestLow), header.TimeoutMillis);
+        new((RequestPart)header.Part, new MessageId(header.RequestHigh, header.RequestLow), header.TimeoutMillis)
+        {
+            Channel = header.Channel.Length == ChannelId.Size ? ChannelId.Read(header.Channel.Span) : null,
+        };
 
     /// <summary>Converts a parsed chunk header. Numbers out of range become negative, which makes the chunk invalid.</summary>
     private static Chunk FromMessage(Messages.Chunk chunk) =>

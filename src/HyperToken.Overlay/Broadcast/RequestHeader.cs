@@ -1,10 +1,16 @@
+using HyperToken.Overlay.Identity;
+
 namespace HyperToken.Overlay.Broadcast;
 
 /// <summary>Makes a direct message a request, or the response to one.</summary>
 /// <param name="Part">Which of these it is.</param>
 /// <param name="Request">The id of the request that a response belongs to.</param>
 /// <param name="TimeoutMillis">How long the sender of a request waits.</param>
-internal sealed record RequestHeader(RequestPart Part, MessageId Request = default, uint TimeoutMillis = 0);
+internal sealed record RequestHeader(RequestPart Part, MessageId Request = default, uint TimeoutMillis = 0)
+{
+    /// <summary>The channel whose handlers and validator a request is for, or null for those of the peer.</summary>
+    public ChannelId? Channel { get; init; }
+}
 
 /// <summary>The meaning of a message with a <see cref="RequestHeader"/>. The values are those on the wire.</summary>
 internal enum RequestPart

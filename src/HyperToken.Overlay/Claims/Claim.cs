@@ -26,7 +26,7 @@ public sealed class Claim
 
     /// <summary>The maximum of <see cref="Length"/>.</summary>
     internal const int MaxLength =
-        PeerId.Size + MaxValueLength + KeyPair.PublicKeyBytes + KeyPair.SignatureBytes + NamedRecordKey.MaxNameBytes + RecordFieldBytes;
+        PeerId.Size + MaxValueLength + KeyPair.PublicKeyBytes + KeyPair.SignatureBytes + Names.MaxBytes + RecordFieldBytes;
 
     /// <summary>The latest representable date, in Unix seconds.</summary>
     internal static readonly long MaxUnixSeconds = DateTimeOffset.MaxValue.ToUnixTimeSeconds();

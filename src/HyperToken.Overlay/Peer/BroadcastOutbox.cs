@@ -10,7 +10,7 @@ namespace HyperToken.Overlay.Peer;
 /// <see cref="SendPack"/> when its links have capacity.
 /// </summary>
 internal sealed class BroadcastOutbox(
-    PeerSettings settings, MessageFactory messages, BroadcastRouter router, RepairExchange repair, ActiveStrategy strategy,
+    PeerSettings settings, MessageFactory messages, BroadcastRouter router, RepairExchange repair, ActiveStrategy? strategy,
     PeerNeighbours neighbours)
 {
     /// <summary>
@@ -50,9 +50,12 @@ internal sealed class BroadcastOutbox(
     public bool IsIsolated =>
         LastRecipientCount == 0 && router.Publisher.Signer is not null && neighbours is { Linked.Count: 0, Table.Count: 0 };
 
-    /// <summary>The time from which the host should send the next pack. The send buffer must not be empty.</summary>
-    public Instant PackDueAt =>
-        router.Publisher.PackDueAt(IsIsolated && !settings.StoresBroadcasts ? IsolatedLinger : settings.Broadcast.Linger);
+    /// <summary>The time from which the host should send the next pack, if its links have capacity.</summary>
+    public Instant PackDueAt => UnsentCount == 0
+        ? Instant.Never
+        : router.Publisher.PackDueAt(IsIsolated && !settings.StoresBroadcasts ? IsolatedLinger : settings.Broadcast.Linger);
+
+    private BroadcastPlan Plan => strategy?.Plan ?? BroadcastPlan.Tree;
 
     /// <inheritdoc cref="BroadcastPublisher.CapacityWithin"/>
     public PublishCapacity CapacityWithin(PublishSettings limits) => router.Publisher.CapacityWithin(limits);
@@ -74,7 +77,7 @@ internal sealed class BroadcastOutbox(
         if (messages.MayBuffer(type, payload))
             AddNumbered(message);
         else
-            SendAlone(message, strategy.Plan, reachLimit: null, turn);
+            SendAlone(message, Plan, reachLimit: null, turn);
 
         return message;
     }
@@ -83,7 +86,7 @@ internal sealed class BroadcastOutbox(
     public void AddNumbered(EnvelopeBody message) => router.Publisher.Buffer(message);
 
     /// <summary>Sends the next pack. The send buffer must not be empty.</summary>
-    public void SendPack(Turn turn) => OnPublished(router.Publisher.SendPack(strategy.Plan, turn), turn);
+    public void SendPack(Turn turn) => OnPublished(router.Publisher.SendPack(Plan, turn), turn);
 
     /// <summary>Sends all messages in the send buffer, regardless of flow control.</summary>
     public void SendAllPacks(Turn turn)
@@ -103,7 +106,7 @@ internal sealed class BroadcastOutbox(
     public MessageId SendAlone(string type, ReadOnlyMemory<byte> payload, Turn turn, TimeSpan? reachLimit = null)
     {
         var message = messages.Compose(type, payload, target: null, turn.Now);
-        SendAlone(message, reachLimit is null ? strategy.Plan : BroadcastPlan.Tree, reachLimit, turn);
+        SendAlone(message, reachLimit is null ? Plan : BroadcastPlan.Tree, reachLimit, turn);
         return message.Id;
     }
 

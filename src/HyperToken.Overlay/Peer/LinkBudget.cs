@@ -9,7 +9,8 @@ namespace HyperToken.Overlay.Peer;
 /// <summary>
 /// Chooses the links to close when a peer has too many: first those to peers outside its routing table, then those unused for longest, and
 /// last those that broadcast trees need. A closed link does not count as a failure of the contact, and is reopened when needed. Links
-/// between leaves and supernodes have limits of their own (<see cref="SupernodeSettings"/>): they neither count here nor are closed.
+/// between leaves and supernodes have limits of their own (<see cref="SupernodeSettings"/>): they neither count here nor are closed. The
+/// same holds for the links that channels have used last (<see cref="Channels.ChannelLinks.Spared"/>).
 /// </summary>
 internal static class LinkBudget
 {
@@ -24,7 +25,7 @@ internal static class LinkBudget
         IEnumerable<(Contact Contact, Instant LastUsed)> links,
         int maxLinks,
         NeighbourSnapshot table,
-        RoleSnapshot? role = null) => ExcessBeside(newest, links, maxLinks, table, role, treeLinks: null);
+        RoleSnapshot? role = null) => ExcessBeside(newest, links, maxLinks, table, AttachedTo(role), treeLinks: null);
 
     /// <summary>Chooses the links to close so that an eighth of <paramref name="maxLinks"/> becomes free.</summary>
     /// <param name="links">The open links with the time of their last use.</param>
@@ -37,8 +38,12 @@ internal static class LinkBudget
 
     /// <summary>Like the public overload, but spares the links that broadcast trees need.</summary>
     internal static IReadOnlyList<Contact> ExcessBeside(
-        PeerId newest, IEnumerable<(Contact Contact, Instant LastUsed)> links, int maxLinks, PeerNeighbours neighbours) =>
-        ExcessBeside(newest, links, maxLinks, neighbours.Table, neighbours.Role, neighbours.TreeLinks);
+        PeerId newest, IEnumerable<(Contact Contact, Instant LastUsed)> links, int maxLinks, PeerNeighbours neighbours)
+    {
+        var exempt = AttachedTo(neighbours.Role);
+        exempt.UnionWith(neighbours.ChannelLinks?.Spared ?? []);
+        return ExcessBeside(newest, links, maxLinks, neighbours.Table, exempt, neighbours.TreeLinks);
+    }
 
     /// <summary>
     /// Whether a peer may have too many links. This is quick, while choosing among a supernode's hundreds of links is not. An attached
@@ -56,12 +61,11 @@ internal static class LinkBudget
         IEnumerable<(Contact Contact, Instant LastUsed)> links,
         int maxLinks,
         NeighbourSnapshot table,
-        RoleSnapshot? role,
+        HashSet<PeerId> exempt,
         TreeLinks? treeLinks)
     {
-        var attached = AttachedTo(role);
-        var rest = links.Where(link => link.Contact.Id != newest && !attached.Contains(link.Contact.Id));
-        return Excess([.. rest], attached.Contains(newest) ? maxLinks : maxLinks - 1, table, treeLinks);
+        var rest = links.Where(link => link.Contact.Id != newest && !exempt.Contains(link.Contact.Id));
+        return Excess([.. rest], exempt.Contains(newest) ? maxLinks : maxLinks - 1, table, treeLinks);
     }
 
     private static IReadOnlyList<Contact> Excess(

@@ -2,6 +2,7 @@ using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Records;
 using HyperToken.Overlay.Strategy;
+using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Peer;
 
@@ -24,4 +25,10 @@ internal readonly record struct MessageAuthentication(ContactVerifier? Verifier,
         signatures?.Cluster = cluster ?? (settings.IsInClosedCluster && signer is not null ? new ClosedCluster(signer) : null);
         return new MessageAuthentication(verifier, signer, signatures);
     }
+
+    /// <summary>Returns the parts for a channel, whose signatures are valid nowhere else.</summary>
+    public MessageAuthentication Within(ChannelId channel) => new(Verifier, Signer?.Within(channel), Signatures?.Within(channel));
+
+    /// <inheritdoc cref="ContactVerifier.Check(Contact, Frame, Instant)"/>
+    public Frame? Check(Contact from, Frame frame, Instant now) => Verifier is null ? frame : Verifier.Check(from, frame, now);
 }

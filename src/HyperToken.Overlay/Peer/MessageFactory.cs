@@ -28,7 +28,7 @@ internal sealed class MessageFactory
     /// An optional counter that supplies the sequence numbers of broadcasts, from 1. A host that creates broadcasts in several threads sets
     /// this counter before the first broadcast.
     /// </summary>
-    public Func<ulong>? SharedCounter { private get; set; }
+    public Func<ulong>? SharedCounter { get; set; }
 
     /// <summary>Returns the exception for a payload that is too long, or null.</summary>
     public static ArgumentException? ValidateLength(ReadOnlyMemory<byte> payload, int maxBytes) =>

@@ -67,15 +67,15 @@ internal sealed class PeerComponent
         _membership = new Membership(self.Id, settings, random, _lookups);
         if (_features.Strategy.StartsAsLeaf)
         {
-            self = self.With(ContactMode.Leaf);
+            _features.Self = self.With(ContactMode.Leaf);
             _neighbours.Role = RoleSnapshot.Unattached;
         }
 
-        _dispatcher = new PeerDispatcher(self, settings, authentication, _neighbours, _features, _membership, _lookups);
+        _dispatcher = new PeerDispatcher(settings, authentication, _neighbours, _features, _membership, _lookups);
     }
 
     /// <summary>The peer's own contact record.</summary>
-    public Contact Self => _dispatcher.Self;
+    public Contact Self => _features.Self;
 
     /// <summary>The peer's counters.</summary>
     public PeerCounters Counters { get; } = new();
@@ -100,7 +100,7 @@ internal sealed class PeerComponent
     public Instant NextDeadline => _dispatcher.NextDeadline;
 
     /// <summary>The time from which the host should call <see cref="BroadcastOutbox.SendPack"/>, if its links have capacity.</summary>
-    public Instant PackDueAt => _memory.SendBuffer is { Count: > 0 } ? Outbox.PackDueAt : Instant.Never;
+    public Instant PackDueAt => Outbox.PackDueAt;
 
     /// <inheritdoc cref="PeerFeatures.BeginTurn"/>
     public Turn BeginTurn(Instant now, IPeerOutput output) => _features.BeginTurn(now, output);
@@ -176,6 +176,7 @@ internal sealed class PeerComponent
                 break;
             case HostCommand.SendOfferedMessages:
                 _features.Broadcasts.SendOfferedMessages(BeginTurn(now, output));
+                _features.ChannelsIfStarted?.SendOfferedMessages(BeginTurn(now, output));
                 break;
             default:
                 throw new ArgumentOutOfRangeException(nameof(command));

@@ -252,6 +252,12 @@ public sealed class PeerCounters
     /// <summary>Content ids that were forgotten for lack of room, possibly within the retention.</summary>
     internal long ContentIdsForgotten { get; set; }
 
+    /// <summary>Frames of channels that were dropped, because their link was backed up or their sender too fast.</summary>
+    internal long ChannelFramesDropped { get; set; }
+
+    /// <summary>Times that this supernode has refused to carry a further channel.</summary>
+    internal long ChannelsRefused { get; set; }
+
     /// <summary>Times that a neighbour has declined to forward a broadcast that it got from this peer.</summary>
     internal long Declined { get; set; }
 

@@ -6,6 +6,7 @@ using HyperToken.Overlay.Broadcast.Validation;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Joining;
 using HyperToken.Overlay.Records;
+using HyperToken.Overlay.Supernode;
 using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Peer;
@@ -15,7 +16,6 @@ namespace HyperToken.Overlay.Peer;
 /// neighbours.
 /// </summary>
 internal sealed class PeerDispatcher(
-    Contact self,
     PeerSettings settings,
     MessageAuthentication authentication,
     PeerNeighbours neighbours,
@@ -31,18 +31,17 @@ internal sealed class PeerDispatcher(
     private readonly PeerCounters _counters = lookups.Counters;
     private readonly ActiveStrategy _strategy = features.Strategy;
     private readonly ResponseTimeouts _timeouts = features.Broadcasts.Timeouts;
-    private readonly PayloadReceiver _payloads = features.Broadcasts.Receiver;
+    private readonly BroadcastScope _network = features.Network;
     private readonly AbsenceDetector _absence = features.Repair.Absence;
 
     // Null until the first ban.
     private BannedNeighbours? _banned;
 
-    /// <summary>The peer's own contact record.</summary>
-    public Contact Self { get; private set; } = self;
-
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => Instant.EarliestOf(
         membership.NextDeadline(neighbours), _seenContacts.NextDeadline, features.NextDeadline, _banned?.NextDeadline ?? Instant.Never);
+
+    private Contact Self => features.Self;
 
     public FrameVerdict Receive(Contact from, Frame frame, LinkTrust trust, Instant now, IPeerOutput output)
     {
@@ -52,8 +51,8 @@ internal sealed class PeerDispatcher(
         // Frames still arrive while the link closes. Their sender would be back in the table and in the roles.
         if (neighbours.ShutsOut(from, now))
         {
-            if (frame is BroadcastFrame or RouteFrame)
-                _counters.CountValidation(ValidationOutcome.Banned, (frame as BroadcastFrame)?.Envelope.Count ?? 1);
+            if (frame is RouteFrame or { Payload: not null })
+                _counters.CountValidation(ValidationOutcome.Banned, frame.Payload?.Envelope.Count ?? 1);
 
             return frame is BroadcastFrame ? FrameVerdict.DuplicatePayload : FrameVerdict.Accepted;
         }
@@ -61,7 +60,7 @@ internal sealed class PeerDispatcher(
         var turn = frame is PingFrame or PongFrame or FindNodeFrame or FindNodeReplyFrame
             ? features.BeginTurnKeepingDeadline(now, output)
             : features.BeginTurn(now, output);
-        var verified = _verifier is null ? frame : _verifier.Check(from, frame, now);
+        var verified = authentication.Check(from, frame, now);
         if (verified is null)
             return FrameVerdict.Forged;
 
@@ -100,7 +99,7 @@ internal sealed class PeerDispatcher(
         neighbours.Bans = bans;
 
         // The filter starts on first use, and drops the banned peers' broadcasts.
-        _ = features.Filter;
+        _network.StartFilter();
         (_banned ??= new BannedNeighbours(Self.Id)).OnBansChanged(turn);
     }
 
@@ -120,7 +119,9 @@ internal sealed class PeerDispatcher(
         switch (frame)
         {
             case BroadcastFrame broadcast:
-                return DispatchPayload(from, broadcast, trust, turn);
+                return _network.OnPayload(from, broadcast, trust, turn);
+            case ChannelFrame scoped:
+                return features.Channels.OnFrame(from, scoped, trust, turn);
             case PingFrame ping:
                 if (ping.Request == TreeLinks.Ping.Request)
                     neighbours.TreeLinks?.OnPing(from, Self.Id, turn.Now);
@@ -215,29 +216,18 @@ internal sealed class PeerDispatcher(
     private void OnGoodbye(Contact from, Turn turn)
     {
         turn.Signal(new ContactFailed(from, Refused: true));
-        if (neighbours.Role is not { IsLeaf: true } role)
-            return;
+        if (neighbours.Role is { IsLeaf: true } role)
+            OnSupernodeLeft(from, role, turn);
 
+        features.ChannelsIfStarted?.OnGoodbye(from, turn);
+    }
+
+    private void OnSupernodeLeft(Contact from, RoleSnapshot role, Turn turn)
+    {
         // The next broadcast may come before the SupernodeComponent has published the change.
         neighbours.Role = role.WithoutSupernode(from.Id);
         turn.Signal(new RoleFrameReceived(from, GoodbyeFrame.Instance));
         features.Broadcasts.OnSupernodeLeft(from, turn);
-    }
-
-    private FrameVerdict DispatchPayload(Contact from, BroadcastFrame frame, LinkTrust trust, Turn turn)
-    {
-        var outcome = _payloads.OnPayload(from, frame, trust, turn);
-        features.Broadcasts.ReportDistrusted(turn);
-        switch (outcome)
-        {
-            case ReceiveOutcome.Delivered or ReceiveOutcome.Repaired:
-                features.OnNewMessage(turn);
-                return FrameVerdict.NewPayload;
-            case ReceiveOutcome.Duplicate or ReceiveOutcome.Refused:
-                return FrameVerdict.DuplicatePayload;
-            default:
-                return FrameVerdict.Malformed;
-        }
     }
 
     /// <summary>Updates this component's view of the table, the links, failures, the role and the strategy.</summary>
@@ -268,11 +258,11 @@ internal sealed class PeerDispatcher(
                 neighbours.Role = role.Snapshot;
                 break;
             case SelfChanged changed:
-                Self = changed.Self;
+                features.Self = changed.Self;
                 break;
             // A peer with a role leaves all changes of its record to that component.
             case AddressFound found when !_strategy.HasRole && found.Outdates(Self):
-                Self = Self.MovedTo(found.Address);
+                features.Self = Self.MovedTo(found.Address);
                 turn.Signal(new SelfChanged(Self));
                 break;
             // The asker will want to attach while its record still has its address.

@@ -2,10 +2,10 @@ using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Broadcast.Tree;
-using HyperToken.Overlay.Broadcast.Validation;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.LifeCycle;
+using HyperToken.Overlay.Peer.Channels;
 using HyperToken.Overlay.Reachability;
 using HyperToken.Overlay.Records;
 using HyperToken.Overlay.Wire;
@@ -22,8 +22,8 @@ internal sealed class PeerFeatures
     private readonly MessageSigner? _signer;
     private readonly PeerSettings _settings;
     private readonly LookupStarter _lookups;
-    private readonly Contact _self;
     private readonly SeenCache _seen;
+    private readonly Func<ChannelExchange> _createChannels;
 
     // These start on first use, because most simulated peers never need them.
     private ChunkSender? _directSender;
@@ -51,7 +51,7 @@ internal sealed class PeerFeatures
         RandomSource random,
         PeerScratch scratch)
     {
-        _self = self;
+        Self = self;
         _settings = settings;
         _neighbours = neighbours;
         _lookups = lookups;
@@ -60,24 +60,13 @@ internal sealed class PeerFeatures
         AbsentKeepers = new AbsentKeepers(self.Id);
 
         var counters = lookups.Counters;
-        var signatures = authentication.Signatures is { } checks ? new BroadcastSignatures(checks) : BroadcastSignatures.None;
-        var broadcast = settings.KnowsWhoIsLeft ? settings.Broadcast with { KeepsWhileOffline = false } : settings.Broadcast;
-        Broadcasts = new BroadcastRouter(
-            broadcast, memory, random, counters, scratch, settings.Supernode, signatures, _signer, settings.DelaysAcks,
-            OnClaimConflict);
-        Repair = new RepairExchange(
-            settings.Broadcast, memory, Broadcasts.Congestion, signatures, Broadcasts.Scores, Broadcasts.PartialMessages, random, counters,
-            scratch, settings.Supernode)
-        {
-            Uplink = Broadcasts.Uplink,
-            Offline = Broadcasts.Offline,
-        };
-        Broadcasts.Silence.Absence = Repair.Absence;
+        var messages = new MessageFactory(self.Id, incarnation, settings.Broadcast);
+        Strategy = new ActiveStrategy(settings, counters, lookups);
+        Network = new BroadcastScope(settings, messages, authentication, neighbours, Strategy, memory, random, scratch, OnClaimConflict);
         Records = new RecordExchange(self.Id, settings, incarnation, keys, random, lookups, counters, OnLeafLocated)
         {
             Verifier = authentication.Verifier,
         };
-        var messages = new MessageFactory(self.Id, incarnation, settings.Broadcast);
         DirectRouter = new DirectRouter(self.Id, settings, seen, counters)
         {
             Signer = _signer,
@@ -86,8 +75,10 @@ internal sealed class PeerFeatures
             Keys = keys,
             Messages = messages,
         };
-        _features = [Broadcasts, Repair, DirectRouter, Records];
-        Strategy = new ActiveStrategy(settings, counters, lookups);
+        _features = [Network, DirectRouter, Records];
+        _createChannels = () => new ChannelExchange(
+            settings, incarnation, () => Self, authentication, new RoutedFrames(DirectRouter, messages, authentication.Verifier, () => Self),
+            random, counters, scratch);
         if (settings.ChecksReachability && self.IsDialable)
         {
             var address = new OwnAddress(self.Address, settings.LocalAddress);
@@ -104,13 +95,17 @@ internal sealed class PeerFeatures
                 new TreeLinks(
                     settings.MaxCostlyLinks, settings.Broadcast.Tree, Broadcasts.Timeouts, Broadcasts.Scores, scratch.Subtrees, random));
         }
-
-        Outbox = new BroadcastOutbox(settings, messages, Broadcasts, Repair, Strategy, neighbours);
     }
 
-    public BroadcastRouter Broadcasts { get; }
+    /// <summary>The peer's latest contact record.</summary>
+    public Contact Self { get; set; }
 
-    public RepairExchange Repair { get; }
+    /// <summary>The broadcasts for the whole network.</summary>
+    public BroadcastScope Network { get; }
+
+    public BroadcastRouter Broadcasts => Network.Router;
+
+    public RepairExchange Repair => Network.Repair;
 
     public DirectRouter DirectRouter { get; }
 
@@ -124,9 +119,12 @@ internal sealed class PeerFeatures
 
     public ActiveStrategy Strategy { get; }
 
-    public BroadcastOutbox Outbox { get; }
+    public BroadcastOutbox Outbox => Network.Outbox;
 
-    public BroadcastFilter Filter => Broadcasts.Receiver.Filter ?? Start(Broadcasts.StartFilter(OnNewMessage));
+    public ChannelExchange Channels => ChannelsIfStarted ?? StartChannels();
+
+    /// <summary>The same as <see cref="Channels"/>, but null before its first use.</summary>
+    public ChannelExchange? ChannelsIfStarted { get; private set; }
 
     public ChunkSender DirectSender => _directSender ??= Start(new ChunkSender(_settings.Broadcast, DirectRouter, Records));
 
@@ -137,7 +135,7 @@ internal sealed class PeerFeatures
     public AbsentKeepers AbsentKeepers { get; }
 
     public ClaimExchange Claims => _claims ??= Start(
-        new ClaimExchange(_self, _settings.Claims, _claimHosting, AbsentKeepers, _lookups, BroadcastClaimConflict)
+        new ClaimExchange(Self, _settings.Claims, _claimHosting, AbsentKeepers, _lookups, BroadcastClaimConflict)
         {
             TimeOrigin = TimeOrigin,
         });
@@ -149,7 +147,7 @@ internal sealed class PeerFeatures
     public int ClaimKeysKept => (int)(_claims?.Store.Keys ?? 0);
 
     /// <summary>The number of messages that wait for the validator.</summary>
-    public int HeldBackCount => (Broadcasts.Receiver.Filter?.Count ?? 0) + (DirectRouter.Filter?.Count ?? 0);
+    public int HeldBackCount => (Network.Filter?.Count ?? 0) + (DirectRouter.Filter?.Count ?? 0);
 
     /// <inheritdoc cref="PeerComponent.TimeOrigin"/>
     public DateTimeOffset TimeOrigin
@@ -188,8 +186,8 @@ internal sealed class PeerFeatures
     /// <summary>Returns the feature that handles a frame, or null. The first frame about claims starts <see cref="Claims"/>.</summary>
     public IPeerFeature? FeatureOf(Frame frame) => frame switch
     {
-        BroadcastFrame or AckFrame or OfferFrame or HaveFrame or WantFrame or ServeFrame or DoneFrame or DeclineFrame => Broadcasts,
-        DigestFrame or FetchFrame => Repair,
+        _ when BroadcastScope.Handles(frame) => Network,
+        ChannelFrame => Channels,
         RouteFrame or RouteResultFrame => DirectRouter,
         StoreFrame or StoreReplyFrame or FindRecordFrame or FindRecordReplyFrame => Records,
         KeepClaimFrame or FindClaimsFrame or KeptClaimsFrame or ClaimDigestFrame or CompareClaimsFrame or ClaimRangesFrame => Claims,
@@ -216,6 +214,12 @@ internal sealed class PeerFeatures
             return;
         }
 
+        if (signal is ChannelInput)
+        {
+            Channels.OnSignal(signal, turn);
+            return;
+        }
+
         if (signal is MachineChanged)
             DialFilter ??= Start(new DialFilter(_lookups.Counters));
 
@@ -236,8 +240,6 @@ internal sealed class PeerFeatures
         _signer?.Advance(turn.Now, turn.Output);
         foreach (var feature in _features)
             feature.Advance(turn);
-
-        Broadcasts.ReportDistrusted(turn);
     }
 
     /// <summary>A keeper with a file starts at once, because a large file takes seconds to read.</summary>
@@ -251,7 +253,7 @@ internal sealed class PeerFeatures
     /// <inheritdoc cref="HostCommand.UseValidator"/>
     public void UseValidator()
     {
-        Filter.HasValidator = true;
+        Network.StartFilter().HasValidator = true;
         DirectRouter.Filter ??= Start(new DirectFilter(_settings.Broadcast, _seen, _lookups.Counters));
     }
 
@@ -262,11 +264,11 @@ internal sealed class PeerFeatures
         Records.OnNetworksMerging(now);
     }
 
-    /// <summary>Schedules digests for a broadcast of another peer, even a repaired one: other peers may still lack it too.</summary>
-    public void OnNewMessage(Turn turn)
+    private ChannelExchange StartChannels()
     {
-        Repair.OnNewMessage(turn);
-        Broadcasts.Archive();
+        ChannelsIfStarted = Start(_createChannels());
+        _neighbours.ChannelLinks = ChannelsIfStarted.Links;
+        return ChannelsIfStarted;
     }
 
     private void OnLeafLocated(LocateResult located, Turn turn)
@@ -304,7 +306,7 @@ internal sealed class PeerFeatures
     {
         SnapshotPublished or TableSettled or LookupCompleted { Purpose: LookupPurpose.Maintenance } => false,
         SendCompleted => _requests is not null,
-        LinkOpened => _claims is not null || Reachability is not null || DialFilter is not null,
+        LinkOpened => _claims is not null || Reachability is not null || DialFilter is not null || ChannelsIfStarted is not null,
         _ => true,
     };
 

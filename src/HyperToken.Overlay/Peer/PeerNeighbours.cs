@@ -37,7 +37,14 @@ internal sealed class PeerNeighbours
     internal Broadcast.Tree.TreeLinks? TreeLinks { get; set; }
 
     /// <summary>Whether the first frame to a contact has to wait for a handshake.</summary>
-    internal bool AreLinksCostly => TreeLinks is not null;
+    internal bool AreLinksCostly
+    {
+        get => field || TreeLinks is not null;
+        init;
+    }
+
+    /// <summary>The links that channels use. Null until the peer has met a channel.</summary>
+    internal Channels.ChannelLinks? ChannelLinks { get; set; }
 
     /// <summary>Whether the peer is a leaf, which relies on supernodes.</summary>
     internal bool IsLeaf => Role is { IsLeaf: true };
@@ -50,6 +57,9 @@ internal sealed class PeerNeighbours
 
     /// <summary>Returns the contact with this id if it is linked or in the table, otherwise null.</summary>
     public Contact? Find(in PeerId id) => _linked.Find(id) ?? Table.Find(id);
+
+    /// <inheritdoc cref="ILinkedContacts.Find"/>
+    internal Contact? FindLinked(in PeerId id) => _linked.Find(id);
 
     /// <summary>Whether a contact is banned, and so may have no link. A cluster's members keep theirs, for topics and rooms.</summary>
     internal bool ShutsOut(Contact contact, Instant now) => Bans.Contains(contact.Id, now) && IsClusterMember?.Invoke(contact) != true;

@@ -70,6 +70,8 @@ public sealed record PeerSettings
     /// <summary>The maximum number of routed messages in flight through this peer, its own included. Further ones are refused.</summary>
     public int MaxRoutes { get; init; } = 4096;
 
+    internal Channels.ChannelSettings Channels { get; init; } = new();
+
     /// <summary>How many of the application's calls may wait their turn, and for how long.</summary>
     internal CallSettings Calls { get; init; } = new();
 

@@ -81,6 +81,10 @@ internal static class PeerWiring
         // The host calls the application's validator, which may take its time.
         ValidationWanted or BroadcastsDeclined or DirectMessageUndecided or AuthorMuted => PeerPart.Application,
         Validated => PeerPart.Peer,
+
+        // A channel dispatches the signals of its own broadcasts itself.
+        Channels.ChannelSignal => PeerPart.Application,
+        Channels.ChannelInput => PeerPart.Peer,
     };
 }
 

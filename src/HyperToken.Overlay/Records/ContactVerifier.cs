@@ -48,6 +48,14 @@ internal sealed class ContactVerifier
                 return Filter(from.Id, reply.Closest, now) is { } closest ? reply with { Closest = closest } : null;
             case RegisteredFrame registered:
                 return Check(from.Id, registered, now);
+            case ChannelFrame { Content: VisitFrame or VisitReplyFrame or GreetingReplyFrame } scoped:
+                return Check(from, scoped.Content, now) is { } content ? scoped with { Content = content } : null;
+            case VisitFrame visit:
+                return Filter(from.Id, visit.Participants, now) is { } visitors ? visit with { Participants = visitors } : null;
+            case VisitReplyFrame reply:
+                return Filter(from.Id, reply.Participants, now) is { } kept ? reply with { Participants = kept } : null;
+            case GreetingReplyFrame reply:
+                return Filter(from.Id, reply.Participants, now) is { } named ? reply with { Participants = named } : null;
             default:
                 return frame;
         }

@@ -24,7 +24,7 @@ internal sealed class FairQueue
     public long Bytes { get; private set; }
 
     /// <summary>Whether the next frame is that of a light origin.</summary>
-    public bool IsNextLight => _turns.TryPeek(out var flow, out _) && flow.Frames.Peek().Decoded is BroadcastFrame { Pacing.IsLight: true };
+    public bool IsNextLight => _turns.TryPeek(out var flow, out _) && flow.Frames.Peek().Decoded?.Payload is { Pacing.IsLight: true };
 
     public void Add(in EncodedFrame frame)
     {

@@ -94,6 +94,15 @@ public static class FrameCodec
             ClaimDigestFrame digest => Head(ClaimFrameCodec.Encode(digest)),
             CompareClaimsFrame compare => Head(EncodeMessage(FrameKind.CompareClaims, ClaimRangeCodec.ToMessage(compare))),
             ClaimRangesFrame ranges => Head(EncodeMessage(FrameKind.ClaimRanges, ClaimRangeCodec.ToMessage(ranges))),
+            ChannelFrame scoped => scoped.Encode(),
+            VisitFrame visit => Head(EncodeMessage(FrameKind.Visit, visit.ToMessage())),
+            VisitReplyFrame reply => Head(EncodeMessage(FrameKind.VisitReply, reply.ToMessage())),
+            GreetingFrame greeting => Head(EncodeMessage(FrameKind.Greeting, greeting.ToMessage())),
+            GreetingReplyFrame reply => Head(EncodeMessage(FrameKind.GreetingReply, reply.ToMessage())),
+            CarryFrame carry => Head(EncodeMessage(FrameKind.Carry, carry.ToMessage())),
+            CarryReplyFrame reply => Head(EncodeMessage(FrameKind.CarryReply, reply.ToMessage())),
+            MemberListFrame list => Head(EncodeMessage(FrameKind.MemberList, list.ToMessage())),
+            ListMembersFrame => Head(EncodeMessage(FrameKind.ListMembers, new ListMembers())),
             ProtocolFrame other => Head(EncodeMessage(other.Kind, other.Content)),
             DialBackFrame request => Head(EncodeMessage(FrameKind.DialBack, request.ToMessage())),
             DialBackResultFrame result => Head(EncodeMessage(FrameKind.DialBackResult, result.ToMessage())),
@@ -127,6 +136,7 @@ public static class FrameCodec
             FindRecordFrame => RecordFrameCodec.FindRecordBytes,
             FindClaimsFrame => ClaimFrameCodec.FindClaimsBytes,
             ClaimDigestFrame digest => ClaimFrameCodec.LengthOf(digest),
+            ChannelFrame scoped => ChannelFrame.HeaderBytes + LengthOf(scoped.Content),
             _ => Encode(frame).Length,
         };
     }
@@ -224,6 +234,24 @@ public static class FrameCodec
                 return DecodeMessage(encoded, DialBack.Parser, DialBackFrame.FromMessage, out frame);
             case FrameKind.DialBackResult:
                 return DecodeMessage(encoded, DialBackResult.Parser, DialBackResultFrame.FromMessage, out frame);
+            case FrameKind.Channel:
+                return ChannelFrame.Decode(encoded, out frame);
+            case FrameKind.Visit:
+                return DecodeMessage(encoded, Visit.Parser, VisitFrame.FromMessage, out frame);
+            case FrameKind.VisitReply:
+                return DecodeMessage(encoded, VisitReply.Parser, VisitReplyFrame.FromMessage, out frame);
+            case FrameKind.Greeting:
+                return DecodeMessage(encoded, Greeting.Parser, GreetingFrame.FromMessage, out frame);
+            case FrameKind.GreetingReply:
+                return DecodeMessage(encoded, GreetingReply.Parser, GreetingReplyFrame.FromMessage, out frame);
+            case FrameKind.Carry:
+                return DecodeMessage(encoded, Carry.Parser, CarryFrame.FromMessage, out frame);
+            case FrameKind.CarryReply:
+                return DecodeMessage(encoded, CarryReply.Parser, CarryReplyFrame.FromMessage, out frame);
+            case FrameKind.MemberList:
+                return DecodeMessage(encoded, MemberList.Parser, MemberListFrame.FromMessage, out frame);
+            case FrameKind.ListMembers:
+                return DecodeMessage(encoded, ListMembers.Parser, static _ => ListMembersFrame.Instance, out frame);
             default:
                 return FrameError.UnknownKind;
         }

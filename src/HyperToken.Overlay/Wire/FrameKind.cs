@@ -120,4 +120,31 @@ public enum FrameKind : byte
 
     /// <summary>Answers a CompareClaims. Protobuf.</summary>
     ClaimRanges = 49,
+
+    /// <summary>A channel's id, then another frame. Sent only to peers that advertise support in their hello.</summary>
+    Channel = 50,
+
+    /// <summary>In a channel: travels to its keepers. Protobuf.</summary>
+    Visit = 51,
+
+    /// <summary>In a channel: answers a <see cref="Visit"/>. Protobuf.</summary>
+    VisitReply = 52,
+
+    /// <summary>In a channel: the sender takes part. Protobuf.</summary>
+    Greeting = 53,
+
+    /// <summary>In a channel: answers a <see cref="Greeting"/>. Protobuf.</summary>
+    GreetingReply = 54,
+
+    /// <summary>In a channel: a leaf asks its supernode to carry it. Protobuf.</summary>
+    Carry = 55,
+
+    /// <summary>In a channel: answers a <see cref="Carry"/>. Protobuf.</summary>
+    CarryReply = 56,
+
+    /// <summary>In a channel: asks for some members. Protobuf.</summary>
+    ListMembers = 57,
+
+    /// <summary>In a channel: answers a <see cref="ListMembers"/>. Protobuf.</summary>
+    MemberList = 58,
 }

@@ -12,6 +12,9 @@ public closed record Frame
 {
     /// <summary>The frame's kind on the wire.</summary>
     public abstract FrameKind Kind { get; }
+
+    /// <summary>The broadcast that the frame carries, for the whole network or in a channel. Null for a control frame.</summary>
+    internal virtual BroadcastFrame? Payload => null;
 }
 
 /// <summary>The first frame that each side sends on a new link.</summary>
@@ -55,7 +58,10 @@ internal enum LinkAbilities : ulong
     /// </summary>
     Verdicts = 65536,
 
-    All = Required | RefusalCauses | Verdicts,
+    /// <summary><see cref="ChannelFrame"/>. Peers without this flag are neither keepers nor carriers of channels.</summary>
+    Channels = 131072,
+
+    All = Required | RefusalCauses | Verdicts | Channels,
 
     /// <summary>
     /// Broadcasts without a signature, from other members of a <see cref="Broadcast.Signatures.ClosedCluster"/>. It depends on settings, so
@@ -117,6 +123,8 @@ internal sealed record BroadcastFrame(HopHeader Header, Envelope Envelope) : Fra
 {
     /// <inheritdoc />
     public override FrameKind Kind => FrameKind.Broadcast;
+
+    internal override BroadcastFrame Payload => this;
 
     /// <summary>Null unless lines are full. This is not on the wire.</summary>
     internal Pacing? Pacing { get; init; }

@@ -13,8 +13,13 @@ internal static class SendQueuePolicy
     /// <summary>
     /// Whether a frame carries a broadcast, which may be dropped: repair fetches it again. All others are control frames.
     /// </summary>
-    public static bool IsPayload(in EncodedFrame frame) =>
-        frame.Head.Length > KindOffset && frame.Head.Span[KindOffset] == (byte)FrameKind.Broadcast;
+    public static bool IsPayload(in EncodedFrame frame) => frame.Head.Span switch
+    {
+        [_, (byte)FrameKind.Broadcast, ..] => true,
+        [_, (byte)FrameKind.Channel, ..] head => head.Length > ChannelFrame.HeaderBytes + KindOffset
+            && head[ChannelFrame.HeaderBytes + KindOffset] == (byte)FrameKind.Broadcast,
+        _ => false,
+    };
 
     /// <summary>Whether a broadcast frame is so long that shorter frames may overtake it. Packs keep their order.</summary>
     public static bool IsLarge(in EncodedFrame frame) => frame.Length > LargeBytes && frame.Envelope?.IsPack != true;

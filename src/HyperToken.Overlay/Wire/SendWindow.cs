@@ -97,7 +97,7 @@ internal sealed class SendWindow(long salt)
     /// <param name="hasBacklog">Whether payloads wait. A frame without pacing, such as one of repair, must not flush them.</param>
     public void OnQueued(Frame? frame, bool hasBacklog)
     {
-        if (frame is not BroadcastFrame { Pacing: var pacing } || (pacing is null && hasBacklog))
+        if (frame?.Payload is not { Pacing: var pacing } || (pacing is null && hasBacklog))
             return;
 
         _pacedDelay = pacing?.Delay;

@@ -29,6 +29,14 @@ internal static class FrameComparison
             $"{registered with { Others = [] }} "
             + string.Join(", ", registered.Others.Select(each => $"{Describe(each.Contact)} {each.PrimaryLeaves} {each.StandbyLeaves}")),
         DialBackResultFrame result => $"dialled {result.Request} {result.Outcome} {string.Join(", ", result.SiteMates.Select(Describe))}",
+        ChannelFrame channel => $"channel {channel.Channel} {Describe(channel.Content)}",
+        VisitFrame visit => $"visit {string.Join(", ", visit.Participants.Select(Describe))} {visit.Purpose} {visit.Lifetime} "
+            + $"{Describe(visit.Filter)} {string.Join(", ", visit.Path)} {visit.IsCopy}",
+        VisitReplyFrame reply =>
+            $"visited {string.Join(", ", reply.Participants.Select(Describe))} {string.Join(", ", reply.Path)} {reply.FurtherReplies}",
+        GreetingFrame greeting => $"greeting {Describe(greeting.Filter)} {greeting.IsReunion}",
+        GreetingReplyFrame reply => $"greeted {string.Join(", ", reply.Participants.Select(Describe))}",
+        MemberListFrame list => $"members {string.Join(", ", list.Members)} {list.IsPartial}",
         _ => frame.ToString(),
     };
 
@@ -36,6 +44,9 @@ internal static class FrameComparison
         string.Join(
             ", ",
             streams.Select(stream => $"{stream.Stream} {stream.AgeMillis} {stream.NewestAgeMillis} {string.Join(' ', stream.Ranges)}"));
+
+    private static string Describe(ParticipantFilter filter) =>
+        $"{string.Join(' ', filter.Known)} {Convert.ToHexString(filter.Saturated.Span)}";
 
     private static string Describe(SignedRecord record) =>
         $"{record.Kind} {record.Key} {record.Sequence} {record.TimeToLive} {Convert.ToHexString(record.Content.Span)} "

@@ -130,8 +130,27 @@ public sealed class FrameFuzzTests
             random.NextBits(),
             Array.ConvertAll(ArbitraryIdRanges(random), range => new RangeSummary(range, new(random.Next(9999), random.NextBits()))),
             ArbitraryKeys(random, random.Next(9))),
+        FrameKind.Channel when Arbitrary(random) is var content and not ChannelFrame =>
+            new ChannelFrame(ChannelId.Read(RandomBytes(random, ChannelId.Size)), content),
+        FrameKind.Visit => new VisitFrame(
+            [ArbitraryContact(random)], (VisitPurpose)(1 + random.Next(3)), TimeSpan.FromSeconds(1 + random.Next(9999)), ArbitraryFilter(random))
+        {
+            Path = ArbitraryPeers(random),
+            IsCopy = random.Next(2) == 0,
+        },
+        FrameKind.VisitReply => new VisitReplyFrame([ArbitraryContact(random)], ArbitraryPeers(random), random.Next(5)),
+        FrameKind.Greeting => new GreetingFrame(ArbitraryFilter(random), IsReunion: random.Next(2) == 0),
+        FrameKind.GreetingReply => new GreetingReplyFrame([.. Enumerable.Range(0, random.Next(25)).Select(_ => ArbitraryContact(random))]),
+        FrameKind.Carry => new CarryFrame(TimeSpan.FromMilliseconds(random.Next(int.MaxValue))),
+        FrameKind.CarryReply => new CarryReplyFrame((CarryOutcome)(1 + random.Next(4))),
+        FrameKind.MemberList => new MemberListFrame(ArbitraryPeers(random), IsPartial: random.Next(2) == 0),
         _ => GoodbyeFrame.Instance,
     };
+
+    private static PeerId[] ArbitraryPeers(RandomSource random) => [.. Enumerable.Range(0, random.Next(17)).Select(_ => PeerId.Random(random))];
+
+    private static ParticipantFilter ArbitraryFilter(RandomSource random) =>
+        new([.. Enumerable.Range(0, random.Next(40)).Select(_ => (uint)random.NextBits())], RandomBytes(random, random.Next(33)));
 
     private static ListedKey[] ArbitraryKeys(RandomSource random, int count) =>
         [.. Enumerable.Range(0, count).Select(_ => new ListedKey(PeerId.Random(random), new(random.NextBits(), random.NextBits())))];

@@ -153,6 +153,35 @@ internal static class GoldenFrames
             "012508ac0210ad0218072005280230014001"),
         [FrameKind.DialBack] = (new DialBackFrame(300, "ws://a"), "012608ac02120677733a2f2f61"),
         [FrameKind.DialBackResult] = (new DialBackResultFrame(300, DialBackOutcome.Unreachable), "012708ac021002"),
+        [FrameKind.Channel] = (
+            new ChannelFrame(ChannelId.Read(A.ToByteArray()), new WantFrame(ForAll.Id)),
+            "0132000102030405060708090a0b0c0d0e0f010de3a3d2c88555556d4d4180017dd7e14d"),
+        [FrameKind.Visit] = (
+            new VisitFrame([ServerB], VisitPurpose.Renewal, TimeSpan.FromMinutes(5), Filter) { Path = [A], IsCopy = true },
+            "01330a300a20202122232425262728292a2b2c2d2e2f303132333435363738393a3b3c3d3e3f120877733a2f2f623a3120032809100218ac"
+            + "0222090a04040302011201ff2a20000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f3001"),
+        [FrameKind.VisitReply] = (
+            new VisitReplyFrame([ServerB], [A], FurtherReplies: 4),
+            "01340a300a20202122232425262728292a2b2c2d2e2f303132333435363738393a3b3c3d3e3f120877733a2f2f623a312003280912200001"
+            + "02030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f1804"),
+        [FrameKind.Greeting] = (
+            new GreetingFrame(Filter, IsReunion: true),
+            "01350a090a04040302011201ff1001"),
+        [FrameKind.GreetingReply] = (
+            new GreetingReplyFrame([ServerB]),
+            "01360a300a20202122232425262728292a2b2c2d2e2f303132333435363738393a3b3c3d3e3f120877733a2f2f623a3120032809"),
+        [FrameKind.Carry] = (
+            new CarryFrame(TimeSpan.FromMilliseconds(300)),
+            "013708ac02"),
+        [FrameKind.CarryReply] = (
+            new CarryReplyFrame(CarryOutcome.Settled),
+            "01380802"),
+        [FrameKind.ListMembers] = (
+            ListMembersFrame.Instance,
+            "0139"),
+        [FrameKind.MemberList] = (
+            new MemberListFrame([A], IsPartial: true),
+            "013a0a20000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f1001"),
     };
 
     public static TheoryData<FrameKind> Kinds => [.. All.Keys];
@@ -160,6 +189,8 @@ internal static class GoldenFrames
     public static byte[] Bytes(FrameKind kind) => Convert.FromHexString(All[kind].Hex);
 
     private static Contact ServerB => new(B, "ws://b:1", ContactMode.Server, (PlanSet)3, 9);
+
+    private static ParticipantFilter Filter => new([0x01020304], new byte[] { 0xff });
 
     private static StreamRanges OneOfB => new(StreamId.Of(B, 1), 0, [new(5, 5)]);
 

@@ -40,7 +40,6 @@ internal sealed class PartialMessages
     // In the order in which their first chunks arrived. Allocated on first use, because most peers never get a large message.
     private OrderedDictionary<MessageId, PartialMessage>? _messages;
     private SeenCache? _givenUp;
-    private long _bytes;
 
     public PartialMessages(RepairSettings settings, MessageMemory memory, Congestion congestion, RandomSource random, PeerCounters counters)
     {
@@ -60,6 +59,9 @@ internal sealed class PartialMessages
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline { get; private set; } = Instant.Never;
+
+    /// <summary>The length that the messages will have when they are whole.</summary>
+    public long Bytes { get; private set; }
 
     /// <summary>For each origin, the bytes of its messages that have yet to arrive.</summary>
     public IEnumerable<long> MissingBytesByOrigin =>
@@ -99,7 +101,7 @@ internal sealed class PartialMessages
             message = new PartialMessage(chunk, now);
             EvictToFit(message.Length, chunk.Origin, now, output);
             _messages.Add(id, message);
-            _bytes += message.Length;
+            Bytes += message.Length;
         }
 
         message.Add(chunk, now, isRepair);
@@ -128,6 +130,16 @@ internal sealed class PartialMessages
     {
         if (_messages?.GetValueOrDefault(id) is { } message)
             Drop(id, message, turn.Now, turn.Output);
+    }
+
+    /// <summary>Drops the oldest message, because others need the room. Returns false if there is none.</summary>
+    public bool TryGiveUpOldest(Turn turn)
+    {
+        if (_messages is not { Count: > 0 })
+            return false;
+
+        GiveUp(0, turn.Now, turn.Output);
+        return true;
     }
 
     /// <summary>Requests late chunks, and drops messages whose chunks have expired on all peers.</summary>
@@ -210,7 +222,7 @@ internal sealed class PartialMessages
     /// </summary>
     private void EvictToFit(int length, in PeerId origin, Instant now, IPeerOutput? output)
     {
-        while (_messages!.Count >= MaxMessages || (_bytes > 0 && _bytes + length > _maxBytes))
+        while (_messages!.Count >= MaxMessages || (Bytes > 0 && Bytes + length > _maxBytes))
             GiveUp(0, now, output);
 
         var originBytes = (long)length;
@@ -245,6 +257,6 @@ internal sealed class PartialMessages
     private void Remove(in MessageId id, PartialMessage message)
     {
         _messages!.Remove(id);
-        _bytes -= message.Length;
+        Bytes -= message.Length;
     }
 }

@@ -36,10 +36,15 @@ internal sealed record MessageProof(
     /// <summary>Domain separation: nothing else that the key signs begins with these bytes.</summary>
     private static ReadOnlySpan<byte> Domain => "hypertoken message v1\0"u8;
 
+    private static ReadOnlySpan<byte> ChannelDomain => "hypertoken channel message v1\0"u8;
+
     private static ReadOnlySpan<byte> ChunksDomain => "hypertoken large message v1\0"u8;
 
     /// <summary>Returns the bytes that are signed: the domain and the root of the tree.</summary>
-    public static byte[] SignedBytes(ReadOnlySpan<byte> root) => [.. Domain, .. root];
+    /// <param name="root">The root.</param>
+    /// <param name="channel">The channel, if the messages belong to one. Nobody can replay them in another scope then.</param>
+    public static byte[] SignedBytes(ReadOnlySpan<byte> root, ChannelId? channel) =>
+        channel is { } id ? [.. ChannelDomain, .. id.ToByteArray(), .. root] : [.. Domain, .. root];
 
     /// <summary>Computes the hash that stands for a message in the tree.</summary>
     /// <param name="body">The message.</param>

@@ -11,7 +11,7 @@ namespace HyperToken.Overlay.Broadcast.Signatures;
 /// Signs this peer's messages. Verifying a signature takes longer than everything else that a peer does with a message, so messages share
 /// signatures. Broadcasts share one per pack. Direct messages are batched while earlier ones are in flight.
 /// </summary>
-internal sealed class MessageSigner(KeyPair keys)
+internal sealed class MessageSigner(KeyPair keys, ChannelId? channel = null)
 {
     /// <summary>The longest time that a message waits to be signed.</summary>
     public static readonly TimeSpan MaxBatchDelay = TimeSpan.FromMilliseconds(25);
@@ -33,10 +33,13 @@ internal sealed class MessageSigner(KeyPair keys)
     /// <summary>The number of messages that wait to be signed.</summary>
     public int Waiting => _unsigned.Count;
 
+    /// <summary>Returns a signer for the broadcasts of a channel.</summary>
+    public MessageSigner Within(ChannelId id) => new(keys, id);
+
     /// <summary>Signs a pack, a single broadcast or a chunk at once.</summary>
     public MessageProof SignNow(EnvelopeBody[] messages) => messages is [{ Chunk: not null } chunk]
         ? ProofOf(chunk)
-        : new MessageProof(keys.Point, keys.Sign(MessageProof.SignedBytes(Pack.HashTreeOf(messages).Root.Span)));
+        : new MessageProof(keys.Point, keys.Sign(MessageProof.SignedBytes(Pack.HashTreeOf(messages).Root.Span, channel)));
 
     /// <summary>Returns a signed copy of a broadcast that this peer has sent without a signature.</summary>
     public Envelope SignLate(Envelope unsigned)
@@ -102,7 +105,7 @@ internal sealed class MessageSigner(KeyPair keys)
             _unsigned[i].Hash(_unsigned[i].OpenAll(), hashes.AsSpan(i * HashTree.HashBytes));
 
         var tree = new HashTree(hashes);
-        var signature = keys.Sign(MessageProof.SignedBytes(tree.Root.Span));
+        var signature = keys.Sign(MessageProof.SignedBytes(tree.Root.Span, channel));
         for (var i = 0; i < Waiting; i++)
             _unsigned[i].Sign(new MessageProof(keys.Point, signature, i, Waiting, tree.PathOf(i)));
 
@@ -123,7 +126,7 @@ internal sealed class MessageSigner(KeyPair keys)
         if (_chunkProofs.Count == MaxCachedProofs)
             _chunkProofs.Clear();
 
-        return _chunkProofs[root] = new MessageProof(keys.Point, keys.Sign(MessageProof.SignedBytes(hash)));
+        return _chunkProofs[root] = new MessageProof(keys.Point, keys.Sign(MessageProof.SignedBytes(hash, channel)));
     }
 
     /// <summary>Buffers frames until their messages are signed. All other output passes through.</summary>

@@ -9,10 +9,6 @@ namespace HyperToken.Overlay.Claims;
 /// </summary>
 internal static class NamedRecordKey
 {
-    public const int MaxNameBytes = 256;
-
-    private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
-
     /// <summary>It is at the end, because the first bytes choose the keepers.</summary>
     private static ReadOnlySpan<byte> Suffix => "htrecord"u8;
 
@@ -32,19 +28,5 @@ internal static class NamedRecordKey
     }
 
     /// <summary>Returns why a text is no record's name, or null if it is one.</summary>
-    public static string? FindProblem(string name)
-    {
-        try
-        {
-            var length = StrictUtf8.GetByteCount(name);
-            return length is > 0 and <= MaxNameBytes
-                ? null
-                : $"The name of a record must have 1 to {MaxNameBytes} bytes in UTF-8, but this one has {length}.";
-        }
-        catch (EncoderFallbackException)
-        {
-            // Two such names could have the same bytes.
-            return "The name of a record must be valid Unicode, but this one has half of a surrogate pair.";
-        }
-    }
+    public static string? FindProblem(string name) => Names.FindProblem(name, "record");
 }

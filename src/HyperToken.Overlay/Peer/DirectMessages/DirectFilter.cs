@@ -51,12 +51,12 @@ internal sealed class DirectFilter(BroadcastSettings settings, SeenCache deliver
 
     /// <summary>
     /// Takes a whole message over, and later answers its frame. Returns false for the overlay's own messages, and for a
-    /// response, which only the call that has asked for it will get.
+    /// response, which only the call that has asked for it will get. A request in a channel is left to that channel's validator.
     /// </summary>
     public bool TryHoldBack(EnvelopeBody body, int hops, (Contact From, MessageId Id) frame, Turn turn)
     {
         var isJudged = body.Request is { } header
-            ? header.Part == RequestPart.Request
+            ? header is { Part: RequestPart.Request, Channel: null }
             : InternalMessageTypes.IsForApplication(body.Type, body.ClientId);
         if (!isJudged)
             return false;

@@ -494,12 +494,12 @@ internal sealed class DirectRouter : IPeerFeature
             _privacy!.OnAsked(route.Frame.Target, outcome, turn);
     }
 
-    /// <summary>Reports the outcome of a message of this peer. The application is not notified of single chunks.</summary>
+    /// <summary>Reports the outcome of a message of this peer. The application is not notified of chunks or routed frames.</summary>
     private void Complete(EnvelopeBody body, SendOutcome outcome, Turn turn)
     {
-        if (body.Chunk is null)
-            turn.Signal(new SendCompleted(body.Id, outcome));
-        else
+        if (body.Chunk is not null)
             OnChunkCompleted?.Invoke(body.Id, outcome, turn);
+        else if (body is not { Type: InternalMessageTypes.Channel, Request: null })
+            turn.Signal(new SendCompleted(body.Id, outcome));
     }
 }

@@ -352,6 +352,17 @@ internal sealed class MessageMemory
         }
     }
 
+    /// <summary>Evicts an eighth of the messages, because other memories need the room. The newest is kept, as under every limit.</summary>
+    /// <returns>Whether there was any to evict.</returns>
+    internal bool TryEvictOldest()
+    {
+        var count = (_window.Count + 6) / 8;
+        for (var i = 0; i < count; i++)
+            EvictOldest();
+
+        return count > 0;
+    }
+
     internal static MessageForm FormOf(EnvelopeBody body) => body.Chunk switch
     {
         null => MessageForm.Whole,
@@ -451,12 +462,15 @@ internal sealed class MessageMemory
     {
         var max = _window.Count > MaxInFlood && now - _window[^MaxInFlood].ReceivedAt < FloodSpan ? MaxInFlood : _settings.MaxMessages;
         while (_window.Count > 1 && (_window.Count > Math.Min(max, _settings.MaxMessages) || Bytes > _settings.MaxBytes))
-        {
-            _evictedUntil = _window[0].ReceivedAt;
-            Counters.ForgottenEarly += _window[0].Count;
-            Expiry?.TakeSleep(_window[0]);
-            RemoveOldest();
-        }
+            EvictOldest();
+    }
+
+    private void EvictOldest()
+    {
+        _evictedUntil = _window[0].ReceivedAt;
+        Counters.ForgottenEarly += _window[0].Count;
+        Expiry?.TakeSleep(_window[0]);
+        RemoveOldest();
     }
 
     private void AddToWindow(HeldMessage message)

@@ -1,0 +1,34 @@
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Wire;
+
+namespace HyperToken.Overlay.Peer.Channels;
+
+/// <summary>The output of a channel's turns. It names the channel in each frame, and queues the signals for its scope.</summary>
+internal sealed class ChannelOutput(ChannelId channel, ChannelLinks links) : IPeerOutput
+{
+    private readonly Queue<PeerSignal> _signals = [];
+
+    /// <summary>The turn of the whole peer in which the channel's turn runs.</summary>
+    public Turn Network { get; set; }
+
+    /// <summary>Whether the application gets the channel's messages and signals. A mere carrier has none that would.</summary>
+    public bool HasApplication { get; set; }
+
+    public long Delivered { get; private set; }
+
+    public void Send(Contact to, Frame frame) => links.Send(to, channel, frame, Network);
+
+    public void Signal(PeerSignal signal) => _signals.Enqueue(signal);
+
+    public void Deliver(EnvelopeBody body, int hops)
+    {
+        if (!HasApplication || !InternalMessageTypes.IsForApplication(body.Type, body.ClientId))
+            return;
+
+        Delivered++;
+        Signal(new ChannelDelivery(channel, body, hops));
+    }
+
+    public PeerSignal? TakeSignal() => _signals.TryDequeue(out var signal) ? signal : null;
+}
