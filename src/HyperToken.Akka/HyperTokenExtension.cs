@@ -154,6 +154,7 @@ public sealed class HyperTokenExtension : IExtension
             _runtime, settings, log, announced, blueprint.Memory.Messages, blueprint.Publications, blueprint.LifeCycle);
         blueprint.Protocols.Attach(messaging);
         blueprint.Protocols.Attach(new RequestProtocol(new RequestHandlers(LimitLog, blueprint.Stopped), blueprint.Stopped));
+        blueprint.Protocols.Attach(blueprint.Channels);
         var actor = await StartActorAsync(blueprint, messaging).ConfigureAwait(false);
         options.Cluster?.ReportMembersTo(actor, () => LinkedAddressesOf(contact.Id), StopPhase.MaxStopTime(settings));
         await actor.Ask<PeerRequests.Done>(PeerRequests.AwaitStart.Instance, settings.AskTimeout).ConfigureAwait(false);

@@ -50,6 +50,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
         _introductions = new CallQueue("introductions", Settings.Link.MaxDials, Settings.Peer.Calls, Requester);
         _bans = new PeerBans(Requester, Memory, blueprint.BanFile, runtime.Clock);
         Sender = new PeerSender(blueprint.Publications, blueprint.OwnValidation, Requester, LifeCycle, Settings, limitLog, CreateLog);
+        Channels = new PeerChannels(blueprint, Requester, Sender);
         Claims = new PeerClaims(Requester, Settings.Peer.Calls, ClaimFile, runtime.Clock);
         _records = new PeerNamedRecords(Claims.AskAsync);
         Subscriptions = new PeerSubscriptions(Id, blueprint.Subscribers, Requester, extension.Guardian, Settings, limitLog);
@@ -90,6 +91,8 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     internal PeerRequester Requester { get; }
 
     internal PeerSender Sender { get; }
+
+    internal PeerChannels Channels { get; }
 
     internal PeerClaims Claims { get; }
 

@@ -37,7 +37,8 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     private readonly RejoinContacts _rejoin;
     private readonly LinkBook _book;
     private readonly PeerProtocols _protocols;
-    private readonly PackSource _packs;
+    private readonly ChannelProtocol _channels;
+    private readonly PublisherSetup _publishing;
     private readonly PeerRequestHandler _requestHandler;
     private readonly Publisher _publisher;
     private readonly UnsentMessages _unsent;
@@ -83,11 +84,13 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         if (!memory.Bans.IsEmpty)
             Command(new HostCommand.UseBans(memory.Bans));
 
-        var admission = new BroadcastAdmission(_peer.Outbox.Messages, _protocols, blueprint.Clock);
-        _packs = new PackSource(Self, _book, settings.Link, blueprint.Clock, blueprint.Materializer);
-        _publisher = new Publisher(blueprint.Publications, admission, _peer, _packs, _protocols, settings.Publish, Self, this, _log);
-        _unsent = new UnsentMessages(_peer.Outbox, blueprint.Publications, _book);
-        _stopWait = new StopWaitHost(memory.Self.Id.ShortId, _publisher, _protocols, _unsent, _log);
+        var name = memory.Self.Id.ShortId;
+        _channels = blueprint.Channels;
+        _publishing = new PublisherSetup(name, Self, this, _book, settings, blueprint.Clock, blueprint.Materializer, _log);
+        _publisher = new Publisher(
+            _publishing, blueprint.Publications, _peer.Features.Network, now => _peer.BeginTurn(now, this), _protocols);
+        _unsent = new UnsentMessages(_peer, _publisher, _channels, _book);
+        _stopWait = new StopWaitHost(name, _protocols, _unsent, _log);
         _claims = new ClaimHost(_peer, blueprint.ClaimFile, settings.ClaimsFile, blueprint.ClaimJudge, blueprint.LifeCycle, Self, this);
         _requestHandler = new PeerRequestHandler(_peer, _publisher, memory, blueprint.Subscribers, _protocols, Report);
     }
@@ -104,8 +107,12 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         {
             _blueprint.Observer?.ReportSent(payload);
             _protocols.OnSent(to, payload);
-            if (_packs.TryCarry(to, payload))
+            if (_publisher.TryCarry(to, payload))
                 return;
+        }
+        else if (frame is ChannelFrame { Payload: not null } scoped && _channels.TryCarry(to, scoped))
+        {
+            return;
         }
 
         _links.Send(to, frame, _now);
@@ -148,7 +155,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         _signals = new SignalRouter(
             _peer, _children, _links, endpoint, _requestHandler, _publisher, _claims, validation, memory, settings.Peer.Broadcast,
             _blueprint.Clock, observer, this, limitLog, _log);
-        _protocols.OnPeerStarted(new PeerPort(Self, _peer, _book, _publisher, this, _blueprint.Clock));
+        _protocols.OnPeerStarted(new PeerPort(_peer, _publisher, _publishing));
         if (_blueprint.Settings.Peer.ChecksReachability)
         {
             _machine = new MachineWatcher(Self, _log);
@@ -225,8 +232,11 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
             case ValidatorLoop.AnswersAvailable:
                 _blueprint.ValidatorLoop!.TakeAnswers(Signal);
                 break;
-            case PackStream.Notice notice:
+            case PackStream.Notice { From.Owner: null } notice:
                 _publisher.Handle(notice);
+                break;
+            case PackStream.Notice notice:
+                _channels.OnNotice(notice);
                 break;
             case SendAgain again:
                 _links.Send(again.To, again.Frame, _now);
@@ -261,6 +271,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
                 break;
             case TransportActor.HangUp:
                 _publisher.SendAtOnce(_now);
+                _channels.SendAtOnce();
                 _children.Transport.Forward(message);
                 break;
             case TransportActor.InboundChannel or TransportActor.MoveLink or TransportActor.Introduce or TransportActor.Revoke:
@@ -297,6 +308,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
             case PeerRequests.SendLastMessages:
                 _unsent.ReleaseToSockets();
                 _publisher.SendAtOnce(_now);
+                _channels.SendAtOnce();
                 Command(new HostCommand.SendOfferedMessages());
                 break;
             case PeerRequests.Subscribe subscribe:
@@ -342,7 +354,13 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         _blueprint.Subscribers.Flush();
         _protocols.Flush();
         _publisher.Pump(_now);
-        _signals.Dispatch(_now);
+        do
+        {
+            _channels.Pump(_now);
+            _signals.Dispatch(_now);
+        }
+        while (_channels.HasWork);
+
         _blueprint.Subscribers.Flush();
         if (_stopWait.TryFinish(_now, out var caller))
             SayGoodbye(caller);
@@ -354,7 +372,8 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         if (_claims.NextDeadline <= _now)
             _claims.Report(_now);
 
-        _timer.Arm(Instant.EarliestOf(_peer.NextDeadline, _publisher.NextDeadline, _stopWait.NextDeadline, _claims.NextDeadline));
+        _timer.Arm(Instant.EarliestOf(
+            _peer.NextDeadline, _publisher.NextDeadline, _channels.NextDeadline, _stopWait.NextDeadline, _claims.NextDeadline));
     }
 
     private void FollowDrain()

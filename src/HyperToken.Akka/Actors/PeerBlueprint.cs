@@ -29,6 +29,7 @@ internal sealed class PeerBlueprint
         Memory.Bans = PeerBans.Load(BanFile, self.Id, Clock);
         LifeCycle = new PeerLifeCycle(runtime, cluster);
         Publications = new PublishQueue(settings.Publish) { DescribeObstacle = DescribeMissingSupernode };
+        Channels = new ChannelProtocol(this);
     }
 
     public PeerRuntime Runtime { get; }
@@ -52,6 +53,9 @@ internal sealed class PeerBlueprint
     public PublishQueue Publications { get; }
 
     public PeerProtocols Protocols { get; } = new();
+
+    /// <summary>The channels that the peer has joined. For the peer's actor alone.</summary>
+    public ChannelProtocol Channels { get; }
 
     /// <summary>The actors that receive the peer's events. For the peer's actor alone.</summary>
     public Subscribers Subscribers { get; } = new();

@@ -11,6 +11,7 @@ using HyperToken.Overlay.Handshake;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Peer.Channels;
 using HyperToken.Overlay.Records;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Wire;
@@ -224,9 +225,18 @@ public sealed record HyperTokenSettings
             RouteTimeToLive = route.Int("time-to-live", 1, 255),
             MaxRoutes = route.Int("max-routes", 1, 1_000_000),
             Calls = ReadCalls(reader.Section("calls")),
+            Channels = ReadChannels(reader.Section("channels")),
             MaxNaiveLinks = reader.Section("naive").Int("max-links", 1, 10_000),
         };
     }
+
+    private static ChannelSettings ReadChannels(SettingsReader reader) => new()
+    {
+        MaxJoined = reader.Int("max-joined", 0, 1_000_000),
+        MaxCarried = reader.Int("max-carried", 0, 1_000_000),
+        MaxCarriedPerLeaf = reader.Int("max-carried-per-leaf", 0, 1_000_000),
+        MaxLinks = reader.Int("max-links", 0, 10_000),
+    };
 
     private static CallSettings ReadCalls(SettingsReader reader) => new()
     {

@@ -1,8 +1,6 @@
 using System.Runtime.Serialization;
 using Akka.Actor;
-using HyperToken.Actors;
 using HyperToken.Facade;
-using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Serialization;
@@ -25,25 +23,9 @@ public static class PeerAsking
     /// <exception cref="RequestException">There is no answer. <see cref="RequestException.Failure"/> says why.</exception>
     /// <exception cref="ArgumentException">The type or the request is too long, or the time-out is out of range.</exception>
     /// <exception cref="SerializationException">The request would arrive changed.</exception>
-    public static async Task<TAnswer> AskAsync<TAnswer>(
-        this HyperTokenPeer peer, PeerId target, string type, object request, TimeSpan? timeout = null, CancellationToken stop = default)
-    {
-        var payload = PeerMessages.PayloadOf(peer, request);
-        var limit = timeout ?? peer.Settings.AskTimeout;
-        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(limit, TimeSpan.Zero, nameof(timeout));
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(limit, RequestExchange.MaxTimeout, nameof(timeout));
-
-        var answer = await peer.Requests.AskAsync(target, type, payload, limit, stop).ConfigureAwait(false);
-        try
-        {
-            return Payloads.For(peer.Extension.System).Read<TAnswer>(answer);
-        }
-        catch (SerializationException unreadable)
-        {
-            var message = $"The answer of peer {target.ShortId} to '{type}' cannot be read. {unreadable.Message}";
-            throw new RequestException(RequestFailure.Failed, message, unreadable);
-        }
-    }
+    public static Task<TAnswer> AskAsync<TAnswer>(
+        this HyperTokenPeer peer, PeerId target, string type, object request, TimeSpan? timeout = null, CancellationToken stop = default) =>
+        AskAsync<TAnswer>(peer, target, type, request, timeout, channel: null, stop);
 
     /// <summary>
     /// Answers the requests of one type from now on. Calls of the handler run on the thread pool, and may overlap. To refuse a request,
@@ -58,22 +40,14 @@ public static class PeerAsking
     /// <exception cref="InvalidOperationException">The type has a handler.</exception>
     public static IDisposable Answer<TRequest, TAnswer>(
         this HyperTokenPeer peer, string type, Func<TRequest, PeerId, CancellationToken, Task<TAnswer>> handler)
-        where TAnswer : notnull
-    {
-        ArgumentNullException.ThrowIfNull(handler);
-        return Add<TRequest>(peer, type, async (request, stop) => await handler(request.Message, request.From, stop).ConfigureAwait(false));
-    }
+        where TAnswer : notnull => new Answering(peer, channel: null).Add(type, handler);
 
     /// <inheritdoc cref="Answer{TRequest, TAnswer}(HyperTokenPeer, string, Func{TRequest, PeerId, CancellationToken, Task{TAnswer}})"/>
     /// <param name="peer">The peer that answers.</param>
     /// <param name="type">The application's name for the kind of request.</param>
     /// <param name="handler">Gets the request and the peer that asks. Its answer must not be null.</param>
     public static IDisposable Answer<TRequest, TAnswer>(this HyperTokenPeer peer, string type, Func<TRequest, PeerId, TAnswer> handler)
-        where TAnswer : notnull
-    {
-        ArgumentNullException.ThrowIfNull(handler);
-        return Add<TRequest>(peer, type, (request, _) => Task.FromResult<object>(handler(request.Message, request.From)));
-    }
+        where TAnswer : notnull => new Answering(peer, channel: null).Add(type, handler);
 
     /// <summary>
     /// Lets an actor answer the requests of one type, until it stops. It gets each as a <see cref="Received{T}"/>, and answers with
@@ -81,42 +55,35 @@ public static class PeerAsking
     /// </summary>
     /// <returns>Dispose it to remove the actor.</returns>
     /// <exception cref="InvalidOperationException">The type has a handler.</exception>
-    public static IDisposable Answer<TRequest>(this HyperTokenPeer peer, string type, IActorRef actor)
+    public static IDisposable Answer<TRequest>(this HyperTokenPeer peer, string type, IActorRef actor) =>
+        new Answering(peer, channel: null).Add<TRequest>(type, actor);
+
+    internal static async Task<TAnswer> AskAsync<TAnswer>(
+        HyperTokenPeer peer, PeerId target, string type, object request, TimeSpan? timeout, ChannelId? channel, CancellationToken stop)
     {
-        ArgumentNullException.ThrowIfNull(actor);
-        var registration = Add<TRequest>(peer, type, async (request, stop) =>
-        {
-            var reply = await actor.Ask<object>(request, Timeout.InfiniteTimeSpan, stop).ConfigureAwait(false);
-            return reply is Status.Failure failure ? throw failure.Cause : reply;
-        });
-        ActorEnd.DisposeWith(actor, registration, registration.Ended);
-        return registration;
+        var payload = PeerMessages.PayloadOf(peer, request);
+        var answer = await peer.Requests.AskAsync(target, type, payload, TimeoutOf(peer, timeout), stop, channel).ConfigureAwait(false);
+        return ReadAnswer<TAnswer>(peer, answer, $"peer {target.ShortId}", type);
     }
 
-    private static RequestHandlers.Registration Add<TRequest>(
-        HyperTokenPeer peer, string type, Func<Received<TRequest>, CancellationToken, Task<object>> handler)
+    internal static TimeSpan TimeoutOf(HyperTokenPeer peer, TimeSpan? timeout)
     {
-        ArgumentNullException.ThrowIfNull(peer);
-        ArgumentNullException.ThrowIfNull(type);
-        var payloads = Payloads.For(peer.Extension.System);
-        return peer.Requests.Handlers.Add(type, async (request, stop) =>
-        {
-            var answer = await handler(Read<TRequest>(peer, payloads, request), stop).ConfigureAwait(false);
-            return payloads.Write(answer ?? throw new InvalidOperationException("A handler's answer must not be null."));
-        });
+        var limit = timeout ?? peer.Settings.AskTimeout;
+        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(limit, TimeSpan.Zero, nameof(timeout));
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(limit, RequestExchange.MaxTimeout, nameof(timeout));
+        return limit;
     }
 
-    /// <summary>The cause may quote the application's own exceptions, so only the log gets it.</summary>
-    private static Received<TRequest> Read<TRequest>(HyperTokenPeer peer, Payloads payloads, EnvelopeBody request)
+    internal static TAnswer ReadAnswer<TAnswer>(HyperTokenPeer peer, ReadOnlyMemory<byte> answer, string author, string type)
     {
         try
         {
-            return new Received<TRequest>(payloads.Read<TRequest>(request.Payload), request);
+            return Payloads.For(peer.Extension.System).Read<TAnswer>(answer);
         }
         catch (SerializationException unreadable)
         {
-            peer.Subscriptions.OnUnreadable(request, unreadable);
-            throw new RequestException("Its handler cannot read the request.");
+            var message = $"The answer of {author} to '{type}' cannot be read. {unreadable.Message}";
+            throw new RequestException(RequestFailure.Failed, message, unreadable);
         }
     }
 }

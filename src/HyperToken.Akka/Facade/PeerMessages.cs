@@ -47,7 +47,7 @@ public static class PeerMessages
         this HyperTokenPeer peer, string type, Action<IPeerEvent>? onMissed = null, CancellationToken stop = default)
     {
         Check(peer, type);
-        return new TypedReader<T>(peer, type).ReadAllAsync(onMissed, stop);
+        return new TypedReader<T>(peer, peer.Subscriptions, type).ReadAllAsync(onMissed, stop);
     }
 
     /// <summary>The same as <see cref="ReadAsync{T}"/>, as a source of Akka.Streams.</summary>
@@ -56,18 +56,7 @@ public static class PeerMessages
     public static Source<Received<T>, Task> ReceivedMessages<T>(this HyperTokenPeer peer, string type, Action<IPeerEvent>? onMissed = null)
     {
         Check(peer, type);
-        return Source.Setup((_, _) => StartSource()).MapMaterializedValue(Task (started) => started);
-
-        Source<Received<T>, NotUsed> StartSource()
-        {
-            // A stream may end before its first demand, and then never enumerates.
-            var reader = new TypedReader<T>(peer, type);
-            return Source.From(() => reader.ReadAllAsync(onMissed, CancellationToken.None)).WatchTermination((unused, ended) =>
-            {
-                ended.ContinueWith(_ => reader.Dispose(), TaskScheduler.Default);
-                return unused;
-            });
-        }
+        return SourceOf(() => new TypedReader<T>(peer, peer.Subscriptions, type), onMissed);
     }
 
     /// <summary>
@@ -79,7 +68,23 @@ public static class PeerMessages
     {
         Check(peer, type);
         ArgumentNullException.ThrowIfNull(subscriber);
-        return ActorFeed.Start(new TypedReader<T>(peer, type), subscriber);
+        return ActorFeed.Start(new TypedReader<T>(peer, peer.Subscriptions, type), subscriber);
+    }
+
+    internal static Source<Received<T>, Task> SourceOf<T>(Func<TypedReader<T>> openReader, Action<IPeerEvent>? onMissed)
+    {
+        return Source.Setup((_, _) => StartSource()).MapMaterializedValue(Task (started) => started);
+
+        Source<Received<T>, NotUsed> StartSource()
+        {
+            // A stream may end before its first demand, and then never enumerates.
+            var reader = openReader();
+            return Source.From(() => reader.ReadAllAsync(onMissed, CancellationToken.None)).WatchTermination((unused, ended) =>
+            {
+                ended.ContinueWith(_ => reader.Dispose(), TaskScheduler.Default);
+                return unused;
+            });
+        }
     }
 
     internal static ReadOnlyMemory<byte> PayloadOf(HyperTokenPeer peer, object message)

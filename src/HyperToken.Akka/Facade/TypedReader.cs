@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.Serialization;
+using HyperToken.Actors;
 using HyperToken.Peers;
 using HyperToken.Runtime;
 using HyperToken.Serialization;
@@ -7,10 +8,10 @@ using HyperToken.Serialization;
 namespace HyperToken.Facade;
 
 /// <summary>Collects the messages of one type from its creation on, and converts them on the thread that reads them.</summary>
-internal sealed class TypedReader<T>(HyperTokenPeer peer, string type) : IDisposable
+internal sealed class TypedReader<T>(HyperTokenPeer peer, PeerSubscriptions subscriptions, string type) : IDisposable
 {
     private readonly Payloads _payloads = Payloads.For(peer.Extension.System);
-    private readonly MessageReader _reader = peer.Subscriptions.OpenReader(type);
+    private readonly MessageReader _reader = subscriptions.OpenReader(type);
     private bool _isEnumerated;
 
     /// <summary>The token also ends the collecting if the messages are never enumerated.</summary>
@@ -44,7 +45,7 @@ internal sealed class TypedReader<T>(HyperTokenPeer peer, string type) : IDispos
         }
         catch (SerializationException unreadable)
         {
-            peer.Subscriptions.OnUnreadable(message.Body, unreadable);
+            subscriptions.OnUnreadable(message.Body, unreadable);
             return null;
         }
     }

@@ -17,7 +17,7 @@ internal sealed class OutgoingPacks
     private bool _isSent;
 
     /// <summary>A frame for each pack and link. The frames of a pack share its bytes.</summary>
-    public List<(ILink Link, BroadcastFrame Frame)> Frames { get; } = [];
+    public List<(ILink Link, Frame Frame)> Frames { get; } = [];
 
     /// <summary>The number of packs.</summary>
     public int Count { get; private set; }
@@ -28,12 +28,13 @@ internal sealed class OutgoingPacks
     /// <summary>Whether the packs pass the backlog of their links, which other origins have filled.</summary>
     public bool AreLight { get; set; }
 
-    public void Add(ILink link, BroadcastFrame frame)
+    public void Add(ILink link, Frame frame)
     {
-        if (Frames is not [.., var last] || last.Frame.Envelope != frame.Envelope)
+        var envelope = frame.Payload!.Envelope;
+        if (Frames is not [.., var last] || last.Frame.Payload!.Envelope != envelope)
         {
             Count++;
-            Bytes += frame.Envelope.Length;
+            Bytes += envelope.Length;
         }
 
         Frames.Add((link, frame));

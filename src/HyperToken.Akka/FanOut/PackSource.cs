@@ -13,12 +13,13 @@ namespace HyperToken.FanOut;
 /// The upper end of a <see cref="PackStream"/>, inside the peer's actor. On demand the peer calls <see cref="BeginElement"/>, sends its
 /// packs as it sends any frame, and calls <see cref="Push"/>. The frames in between become one element of the stream.
 /// </summary>
-internal sealed class PackSource(IActorRef peer, LinkBook links, LinkSettings settings, PeerClock clock, IMaterializer materializer)
+internal sealed class PackSource(
+    IActorRef peer, object? owner, LinkBook links, LinkSettings settings, PeerClock clock, IMaterializer materializer)
 {
     /// <summary>The approximate size of an element. It holds several packs, which then share one demand signal and one write.</summary>
     private const int ElementBytes = 128 << 10;
 
-    private PackStream? _stream = new(peer, clock, materializer);
+    private PackStream? _stream = new(peer, owner, clock, materializer);
 
     /// <summary>The stream's latest notice. Null before the first, and from each push until the stream responds.</summary>
     private PackStream.Notice? _lastNotice;
@@ -54,7 +55,7 @@ internal sealed class PackSource(IActorRef peer, LinkBook links, LinkSettings se
     public void BeginElement() => _isFilling = true;
 
     /// <summary>Offers a payload that the peer sends. Returns false if the peer has to send it itself, and dial where it has to.</summary>
-    public bool TryCarry(Contact to, BroadcastFrame frame)
+    public bool TryCarry(Contact to, Frame frame)
     {
         if (_isFilling && links.Find(to.Id) is { IsOpen: true } link)
         {
@@ -63,7 +64,7 @@ internal sealed class PackSource(IActorRef peer, LinkBook links, LinkSettings se
         }
 
         // The last pack is resent over a failover link. That link's capacity counts too, or a leaf would wait for a frozen supernode.
-        if (_lastNotice is PackStream.LinksFull full && _pushed.Frames[^1].Frame.Envelope == frame.Envelope
+        if (_lastNotice is PackStream.LinksFull full && _pushed.Frames[^1].Frame.Payload!.Envelope == frame.Payload!.Envelope
             && links.Find(to.Id) is { } failover)
             full.AddLink(failover);
 
@@ -90,7 +91,7 @@ internal sealed class PackSource(IActorRef peer, LinkBook links, LinkSettings se
     public void SendPushed(Instant now, Action<Contact, Frame> onClosed) => _pushed.Send(now, onClosed);
 
     /// <summary>Replaces a stream that has failed.</summary>
-    public void Restart() => _stream = new PackStream(peer, clock, materializer);
+    public void Restart() => _stream = new PackStream(peer, owner, clock, materializer);
 
     public void Stop()
     {

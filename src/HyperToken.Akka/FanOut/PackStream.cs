@@ -19,15 +19,19 @@ internal sealed class PackStream
     private readonly UniqueKillSwitch _switch;
 
     /// <summary>Starts the stream. The peer's actor gets its <see cref="Notice"/>s.</summary>
-    public PackStream(IActorRef peer, PeerClock clock, IMaterializer materializer)
+    public PackStream(IActorRef peer, object? owner, PeerClock clock, IMaterializer materializer)
     {
         _peer = peer;
+        Owner = owner;
         _switch = Source.FromGraph(new DemandSource(this))
             .ViaMaterialized(KillSwitches.Single<OutgoingPacks>(), Keep.Right)
             .To(new FanOutSink(clock, add => Tell(new LinksFull(this, add)), (to, frame) => Tell(new SendAgain(to, frame))))
             .WithAttributes(ActorAttributes.CreateDispatcher(HyperTokenSettings.Dispatcher))
             .Run(materializer);
     }
+
+    /// <summary>Tells the peer's actor which of its channels a notice is for. Null for the whole network.</summary>
+    public object? Owner { get; }
 
     public void Stop() => _switch.Shutdown();
 

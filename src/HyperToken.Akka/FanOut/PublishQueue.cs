@@ -56,6 +56,9 @@ internal sealed class PublishQueue(PublishSettings settings)
     /// <summary>Returns a sentence that says why the actor takes nothing, or null if the links are the cause.</summary>
     public Func<string?>? DescribeObstacle { private get; set; }
 
+    /// <summary>The message that tells the actor that there is something to take.</summary>
+    public object WakeUp { get; init; } = ItemsAvailable.Instance;
+
     private Instant Now => Instant.Zero + Stopwatch.GetElapsedTime(_createdAt);
 
     /// <summary>Admits a publication, queues it, or fails it.</summary>
@@ -81,7 +84,7 @@ internal sealed class PublishQueue(PublishSettings settings)
             _idleActor = null;
         }
 
-        actorToWake?.Tell(ItemsAvailable.Instance, ActorRefs.NoSender);
+        actorToWake?.Tell(WakeUp, ActorRefs.NoSender);
     }
 
     /// <summary>
@@ -133,7 +136,7 @@ internal sealed class PublishQueue(PublishSettings settings)
     }
 
     /// <summary>
-    /// Returns true if there is nothing to take. In that case the actor receives <see cref="ItemsAvailable"/> as soon as there is.
+    /// Returns true if there is nothing to take. In that case the actor receives <see cref="WakeUp"/> as soon as there is.
     /// </summary>
     public bool RegisterWakeUpIfEmpty(IActorRef actor)
     {
@@ -175,7 +178,7 @@ internal sealed class PublishQueue(PublishSettings settings)
             _waiting.SetPaused(isPaused, Now);
             _capacity = PublishCapacity.None;
             ScheduleExpiry();
-            _idleActor?.Tell(ItemsAvailable.Instance, ActorRefs.NoSender);
+            _idleActor?.Tell(WakeUp, ActorRefs.NoSender);
         }
     }
 
@@ -190,6 +193,9 @@ internal sealed class PublishQueue(PublishSettings settings)
                 publication.Fail(new PeerUnavailableException(reason));
         }
     }
+
+    /// <summary>Returns the refusal for a broadcast in a channel, which has a queue of its own, or null.</summary>
+    public Exception? RefusalIfStopping() => Volatile.Read(ref _isStopping) ? UnavailableException() : null;
 
     private bool TryAdmit(Publication publication)
     {
@@ -218,7 +224,7 @@ internal sealed class PublishQueue(PublishSettings settings)
     private Exception? RefusalOf(Publication publication, bool isAlreadyAccepted)
     {
         if (_closedBecause is not null || (_isStopping && !isAlreadyAccepted))
-            return new PeerUnavailableException(_closedBecause ?? "The peer is leaving its network, and takes no more messages.");
+            return UnavailableException();
 
         return publication.WaitsIndefinitely || _waiting.HasRoom ? null : BusyException();
     }
@@ -245,6 +251,9 @@ internal sealed class PublishQueue(PublishSettings settings)
             ScheduleExpiry();
         }
     }
+
+    private PeerUnavailableException UnavailableException() =>
+        new(_closedBecause ?? "The peer is leaving its network, and takes no more messages.");
 
     private PeerBusyException BusyException() => new(
         DescribeObstacle?.Invoke() is { } obstacle ? $"{obstacle} The message was not published."

@@ -55,15 +55,24 @@ internal sealed class PeerRequester(PeerId id, IActorRef peerActor, TimeSpan tim
         }
     }
 
+    /// <summary>Waits for a task that the peer's actor completes.</summary>
+    public Task WaitAsync(Task answer) => WaitAsync(answer, timeout);
+
     public PeerUnavailableException StoppedException() => new($"Peer {id.ShortId} has stopped.");
 
     private TimeSpan LimitWith(TimeSpan extraWait) => extraWait == Timeout.InfiniteTimeSpan ? extraWait : timeout + extraWait;
 
     private async Task<TResponse> WaitAsync<TResponse>(Task<TResponse> answer, TimeSpan limit)
     {
+        await WaitAsync((Task)answer, limit).ConfigureAwait(false);
+        return await answer.ConfigureAwait(false);
+    }
+
+    private async Task WaitAsync(Task answer, TimeSpan limit)
+    {
         try
         {
-            return await answer.WaitAsync(limit, stopped).ConfigureAwait(false);
+            await answer.WaitAsync(limit, stopped).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {

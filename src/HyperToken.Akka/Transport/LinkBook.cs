@@ -120,7 +120,7 @@ internal sealed class LinkBook : ILinkedContacts
             return last.Bytes;
 
         var bytes = FrameCodec.Encode(frame) with { Decoded = frame };
-        _lastBroadcast = frame is BroadcastFrame ? (frame, bytes) : null;
+        _lastBroadcast = frame.Payload is null ? null : (frame, bytes);
         return bytes;
     }
 }

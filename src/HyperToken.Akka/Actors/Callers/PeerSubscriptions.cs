@@ -14,6 +14,9 @@ internal sealed class PeerSubscriptions(
 {
     private readonly TimeSpan _askTimeout = settings.AskTimeout;
 
+    /// <summary>Returns the subscriptions to a channel, which has only readers.</summary>
+    public PeerSubscriptions Of(Subscribers channel) => new(self, channel, requester, guardian, settings, limitLog);
+
     public Task SubscribeAsync(IActorRef subscriber)
     {
         ArgumentNullException.ThrowIfNull(subscriber);
@@ -41,7 +44,7 @@ internal sealed class PeerSubscriptions(
     /// <summary>Returns a reader for every message of a type that arrives after this call. It ends when the peer stops.</summary>
     public MessageReader OpenReader(string type)
     {
-        var reader = new MessageReader(type, LimitFor($"The reader of '{type}' at peer {self.ShortId}"), requester);
+        var reader = new MessageReader(type, subscribers, LimitFor($"The reader of '{type}' at peer {self.ShortId}"), requester);
         requester.Actor.Tell(new MessageReader.Opened(reader), ActorRefs.NoSender);
         return reader;
     }

@@ -24,8 +24,8 @@ internal sealed class BroadcastAdmission : IAdmission
         _protocols = protocols;
         _clock = clock;
 
-        // The peer's actor numbers broadcasts too.
-        messageFactory.SharedCounter = () => Interlocked.Increment(ref _lastNumber);
+        // The peer's actor numbers broadcasts too. A channel that is joined again while it is carried goes on with its numbers.
+        messageFactory.SharedCounter ??= () => Interlocked.Increment(ref _lastNumber);
     }
 
     /// <summary>The number of contacts that the next pack goes to, or null if they may have changed since the last pack.</summary>

@@ -43,7 +43,7 @@ internal sealed class FrameReceiver(
         }
 
         // Others may have forgotten it, and would deliver it again if this peer forwarded it. Repair fetches it if it is still retained.
-        if (frame is BroadcastFrame late && links.HasSleptThrough(link))
+        if (frame?.Payload is { } late && links.HasSleptThrough(link))
         {
             peer.Counters.TooOld += late.Envelope.Count;
             return;

@@ -3,6 +3,7 @@ using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Validation;
 using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Peer.Channels;
 using HyperToken.Peers;
 using HyperToken.Runtime;
 
@@ -102,7 +103,7 @@ internal sealed class PeerRequestHandler
             case SendCompleted completed when _sends.Remove(completed.Id, out var caller):
                 caller.Tell(completed);
                 break;
-            case RequestReceived or RequestCompleted:
+            case RequestReceived or RequestCompleted or ChannelSignal:
                 _protocols.OnSignal(signal);
                 break;
             case ReachKnown reach:
@@ -235,10 +236,10 @@ internal sealed class PeerRequestHandler
                 caller.Tell(wasBanned);
                 return true;
             case MessageReader.Opened opened:
-                _subscribers.Add(opened.Reader);
+                opened.Reader.Source.Add(opened.Reader);
                 return true;
             case MessageReader.Closed closed:
-                _subscribers.Remove(closed.Reader);
+                closed.Reader.Source.Remove(closed.Reader);
                 return true;
             case PeerRequests.AwaitStart:
                 caller.Tell(PeerRequests.Done.Instance);

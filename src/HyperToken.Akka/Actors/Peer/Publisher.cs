@@ -3,6 +3,7 @@ using Akka.Event;
 using HyperToken.FanOut;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
 using HyperToken.Peers;
@@ -13,37 +14,46 @@ namespace HyperToken.Actors;
 /// Moves a peer's own broadcasts, inside its actor: from the <see cref="PublishQueue"/> into the <see cref="BroadcastOutbox"/>, and from
 /// there as packs into the <see cref="PackSource"/>, as far as that has demand. It answers their callers.
 /// </summary>
+/// <param name="setup">The parts of the peer's actor.</param>
+/// <param name="queue">The calls.</param>
+/// <param name="scope">The whole network, or a channel.</param>
+/// <param name="beginTurn">Begins a turn of that scope.</param>
+/// <param name="protocols">Are told of each broadcast.</param>
+/// <param name="owner">See <see cref="PackStream.Owner"/>.</param>
 internal sealed class Publisher(
-    PublishQueue queue, BroadcastAdmission admission, PeerComponent peer, PackSource source, PeerProtocols protocols,
-    PublishSettings settings, IActorRef self, IPeerOutput output, ILoggingAdapter log)
+    PublisherSetup setup,
+    PublishQueue queue,
+    BroadcastScope scope,
+    Func<Instant, Turn> beginTurn,
+    PeerProtocols protocols,
+    object? owner = null)
 {
-    private readonly BroadcastOutbox _outbox = peer.Outbox;
+    private readonly BroadcastOutbox _outbox = scope.Outbox;
+    private readonly BroadcastAdmission _admission = new(scope.Outbox.Messages, protocols, setup.Clock);
+    private readonly PackSource _source = new(setup.Actor, owner, setup.Links, setup.Settings.Link, setup.Clock, setup.Materializer);
     private readonly Dictionary<MessageId, AcknowledgedPublication> _awaitingReach = [];
     private readonly Dictionary<MessageId, ProgressReporter> _progressReporters = [];
     private readonly List<(Publication Publication, EnvelopeBody Message)> _callers = [];
     private bool _hasMore;
 
     /// <summary>Whether messages are on their way through the stream, without back-pressure.</summary>
-    public bool IsFlowing => source.IsBusy || _hasMore;
+    public bool IsFlowing => _source.IsBusy || _hasMore;
 
-    /// <summary>Whether all of this peer's messages have been sent.</summary>
-    public bool IsAllSent => queue.Count == 0 && _outbox.UnsentCount == 0;
-
-    /// <summary>Whether the queue is empty, all receivers have acknowledged, and no direct message waits its turn.</summary>
-    public bool IsAllAcknowledged => queue.Count == 0 && _outbox.IsAllAcknowledged && peer.Features.DirectRouter.OwnWaiting == 0;
+    /// <summary>The number of calls that the outbox has yet to get.</summary>
+    public int QueuedCount => queue.Count;
 
     /// <summary>The time at which <see cref="Pump"/> has to be called, unless a message arrives first.</summary>
-    public Instant NextDeadline => source.HasDemand ? peer.PackDueAt : Instant.Never;
+    public Instant NextDeadline => _source.HasDemand ? _outbox.PackDueAt : Instant.Never;
 
     private PublishCapacity Capacity
     {
         get
         {
-            if (source.IsBlocked || protocols.HoldsPublishing)
+            if (_source.IsBlocked || protocols.HoldsPublishing)
                 return PublishCapacity.None;
 
             // Messages keep their order, so one that is too long holds those behind it.
-            var capacity = _outbox.CapacityWithin(settings);
+            var capacity = _outbox.CapacityWithin(setup.Settings.Publish);
             return capacity.MaxLength is null || capacity.Admits(queue.NextLength) ? capacity : PublishCapacity.None;
         }
     }
@@ -70,11 +80,14 @@ internal sealed class Publisher(
     }
 
     /// <summary>Records that the next pack may go to other contacts than the last one.</summary>
-    public void OnNeighboursChanged() => admission.FanOut = null;
+    public void OnNeighboursChanged() => _admission.FanOut = null;
+
+    /// <inheritdoc cref="PackSource.TryCarry"/>
+    public bool TryCarry(Contact to, Frame frame) => _source.TryCarry(to, frame);
 
     public void Handle(PackStream.Notice notice)
     {
-        if (!source.TryAccept(notice) || notice is not PackStream.Ended ended)
+        if (!_source.TryAccept(notice) || notice is not PackStream.Ended ended)
             return;
 
         if (ended.Cause is null)
@@ -83,9 +96,9 @@ internal sealed class Publisher(
             return;
         }
 
-        log.Error(ended.Cause, "The stream of broadcasts of peer {0} has failed, and starts again. Repair delivers its last messages",
-            peer.Self.Id.ShortId);
-        source.Restart();
+        setup.Log.Error(ended.Cause, "The stream of broadcasts of peer {0} has failed, and starts again. Repair delivers its last messages",
+            setup.PeerName);
+        _source.Restart();
     }
 
     /// <summary>
@@ -93,21 +106,21 @@ internal sealed class Publisher(
     /// </summary>
     public void Pump(Instant now)
     {
-        if (source.HasDemand)
+        if (_source.HasDemand)
             Supply(now);
 
         var capacity = Capacity;
-        queue.StartAdmitting(admission, _outbox.IsOfflineBacklogFull ? PublishCapacity.None : capacity);
+        queue.StartAdmitting(_admission, _outbox.IsOfflineBacklogFull ? PublishCapacity.None : capacity);
 
         // After a push, leave the back-pressure as it is until the stream responds: the send buffer may be full only for that moment.
         var isBackPressured = !capacity.IsAvailable;
-        if (!source.IsBusy && queue.IsBackPressured != isBackPressured)
+        if (!_source.IsBusy && queue.IsBackPressured != isBackPressured)
             queue.SetBackPressured(isBackPressured);
 
         // Wake this actor only if it can send more now. Otherwise the next demand or acknowledgement wakes it.
-        _hasMore = source.HasDemand && capacity.IsAvailable && !queue.RegisterWakeUpIfEmpty(self);
+        _hasMore = _source.HasDemand && capacity.IsAvailable && !queue.RegisterWakeUpIfEmpty(setup.Actor);
         if (_hasMore)
-            self.Tell(PublishQueue.ItemsAvailable.Instance);
+            setup.Actor.Tell(queue.WakeUp);
     }
 
     /// <summary>
@@ -116,15 +129,15 @@ internal sealed class Publisher(
     /// </summary>
     public void SendAtOnce(Instant now)
     {
-        source.SendPushed(now, output.Send);
+        _source.SendPushed(now, setup.Output.Send);
         TakeAdmitted();
-        _outbox.SendAllPacks(peer.BeginTurn(now, output));
+        _outbox.SendAllPacks(beginTurn(now));
     }
 
     /// <summary>Ends the stream, and fails the calls that can no longer complete. The queue stays as it is.</summary>
     public void Stop(Exception cause)
     {
-        source.Stop();
+        _source.Stop();
         _hasMore = false;
         queue.StopAdmitting();
         foreach (var (publication, _) in _callers)
@@ -161,23 +174,23 @@ internal sealed class Publisher(
 
     private void Supply(Instant now)
     {
-        source.BeginElement();
+        _source.BeginElement();
 
         // A call with progress reports completes only after the links have the message.
         var mustReachLinks = false;
-        for (var left = Capacity.Messages; left > 0 && source.IsElementEmpty && Capacity.IsAvailable && queue.TryTake(out var next); left--)
+        for (var left = Capacity.Messages; left > 0 && _source.IsElementEmpty && Capacity.IsAvailable && queue.TryTake(out var next); left--)
         {
             Publish(next, now);
             mustReachLinks |= next.Progress is not null;
         }
 
-        while (!source.IsElementFull && peer.PackDueAt <= now)
+        while (!_source.IsElementFull && _outbox.PackDueAt <= now)
         {
-            _outbox.SendPack(peer.BeginTurn(now, output));
-            admission.FanOut = _outbox.LastRecipientCount;
+            _outbox.SendPack(beginTurn(now));
+            _admission.FanOut = _outbox.LastRecipientCount;
         }
 
-        source.Push(areLight: _outbox.LightAllowance > 0);
+        _source.Push(areLight: _outbox.LightAllowance > 0);
         if (mustReachLinks)
             SendAtOnce(now);
 
@@ -204,9 +217,9 @@ internal sealed class Publisher(
         try
         {
             if (publication is AcknowledgedPublication acknowledged)
-                PublishAlone(acknowledged, peer.BeginTurn(now, output));
+                PublishAlone(acknowledged, beginTurn(now));
             else
-                PublishPacked(publication, peer.BeginTurn(now, output));
+                PublishPacked(publication, beginTurn(now));
         }
         catch (ArgumentException invalid)
         {
@@ -226,7 +239,7 @@ internal sealed class Publisher(
     private void OnPublished(Publication publication, Instant now)
     {
         if (publication.ContentId is { } contentId)
-            peer.Features.Broadcasts.MarkContentSeen(contentId, now);
+            scope.Router.MarkContentSeen(contentId, now);
 
         protocols.OnOwnBroadcast(publication);
     }
@@ -253,12 +266,12 @@ internal sealed class Publisher(
         var id = _outbox.SendAlone(publication.Type, publication.Payload, turn, publication.ReachTimeout);
         _awaitingReach[id] = publication;
         if (BroadcastTraces.IsEnabled)
-            BroadcastTraces.RecordPublish(id, publication.Type, peer.Self.Id.ShortId);
+            BroadcastTraces.RecordPublish(id, publication.Type, setup.PeerName);
     }
 
     private void Trace(EnvelopeBody message)
     {
         if (BroadcastTraces.IsEnabled)
-            BroadcastTraces.RecordPublish(message.Id, message.Type, peer.Self.Id.ShortId);
+            BroadcastTraces.RecordPublish(message.Id, message.Type, setup.PeerName);
     }
 }

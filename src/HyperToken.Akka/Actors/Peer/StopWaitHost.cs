@@ -9,8 +9,7 @@ using HyperToken.Runtime;
 namespace HyperToken.Actors;
 
 /// <summary>Runs a <see cref="StopWait"/> in the peer's actor, and remembers the caller that waits for it.</summary>
-internal sealed class StopWaitHost(
-    string peerName, Publisher publisher, PeerProtocols protocols, UnsentMessages unsent, ILoggingAdapter log)
+internal sealed class StopWaitHost(string peerName, PeerProtocols protocols, UnsentMessages unsent, ILoggingAdapter log)
 {
     private readonly StopWait _wait = new();
     private IActorRef? _caller;
@@ -37,14 +36,14 @@ internal sealed class StopWaitHost(
         caller = null;
 
         // Wait while packs flow through the stream, so that the goodbye does not overtake them.
-        if (_caller is null || publisher.IsFlowing)
+        if (_caller is null || unsent.AreFlowing)
             return false;
-        if (_wait.TryBeginHandOver(protocols.HasHandOver, publisher.IsAllSent, now))
+        if (_wait.TryBeginHandOver(protocols.HasHandOver, isAllSent: unsent.Queued == 0, now))
             protocols.HandOver(_wait.OnHandedOver);
 
         var progress = unsent.Measure();
         _givenUp = Math.Max(_givenUp, unsent.GivenUp);
-        if (!_wait.TryFinish(publisher.IsAllAcknowledged, progress, now))
+        if (!_wait.TryFinish(unsent.AreAllAcknowledged, progress, now))
         {
             ExplainLongWait(progress, now);
             return false;

@@ -1,4 +1,3 @@
-using HyperToken.FanOut;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
@@ -8,25 +7,40 @@ using static HyperToken.Overlay.Durations;
 namespace HyperToken.Actors;
 
 /// <summary>Tells which of a peer's own broadcasts would be lost if it stopped now. For the peer's actor alone.</summary>
-internal sealed class UnsentMessages(BroadcastOutbox outbox, PublishQueue publications, LinkBook links)
+internal sealed class UnsentMessages(PeerComponent peer, Publisher publisher, ChannelProtocol channels, LinkBook links)
 {
     /// <summary>Links share the line, so each may have to wait while all others send a first window at 500 kbit/s.</summary>
     private static readonly TimeSpan TimePerLink = TimeSpan.FromSeconds(SendWindow.InitialBytes / 62_500.0);
 
     /// <summary>The messages that the links have not been given.</summary>
-    public int Queued => publications.Count + outbox.UnsentCount;
+    public int Queued => Publishers.Sum(each => each.QueuedCount) + Outboxes.Sum(outbox => outbox.UnsentCount);
 
     /// <inheritdoc cref="UnconfirmedMessages.GivenUp"/>
-    public int GivenUp => Unconfirmed.GivenUp;
+    public int GivenUp => Outboxes.Sum(outbox => outbox.Unconfirmed.GivenUp);
 
     /// <summary>The messages that are queued, or that no other peer has acknowledged.</summary>
-    public int Count => Queued + Unconfirmed.Count;
+    public int Count => Queued + Unconfirmed;
 
-    private UnconfirmedMessages Unconfirmed => outbox.Unconfirmed;
+    /// <inheritdoc cref="Publisher.IsFlowing"/>
+    public bool AreFlowing => Publishers.Any(each => each.IsFlowing);
+
+    /// <summary>Whether the queues are empty, all receivers have acknowledged, and no direct message waits its turn.</summary>
+    public bool AreAllAcknowledged => Queued == 0 && Outboxes.All(outbox => outbox.IsAllAcknowledged)
+        && peer.Features.DirectRouter.OwnWaiting == 0;
+
+    private int Unconfirmed => Outboxes.Sum(outbox => outbox.Unconfirmed.Count);
+
+    private IEnumerable<Publisher> Publishers => channels.Publishers.Prepend(publisher);
+
+    private IEnumerable<BroadcastOutbox> Outboxes =>
+        (peer.Features.ChannelsIfStarted?.All ?? []).Select(channel => channel.Broadcasts.Outbox).Prepend(peer.Outbox);
 
     public SendProgress Measure()
     {
-        var (pending, confirmed, patience) = outbox.MeasureUnsent();
+        SendProgress[] scopes = [.. Outboxes.Select(outbox => outbox.MeasureUnsent())];
+        var pending = scopes.Sum(scope => scope.PendingBytes);
+        var confirmed = scopes.Sum(scope => scope.ConfirmedBytes);
+        var patience = scopes.Max(scope => scope.Patience);
         var timeOfLinks = TimeSpan.Zero;
         foreach (var link in StreamLinks())
         {
@@ -58,7 +72,7 @@ internal sealed class UnsentMessages(BroadcastOutbox outbox, PublishQueue public
     /// it is sent. Only their acknowledgements come too late, which is no reason for a warning.
     /// </summary>
     public string? DescribeAtStop() =>
-        GivenUp > 0 || (StreamLinks().Any() ? Measure().PendingBytes > UplinkBacklog.BurstBytes : links.Count == 0 && Unconfirmed.Count > 0)
+        GivenUp > 0 || (StreamLinks().Any() ? Measure().PendingBytes > UplinkBacklog.BurstBytes : links.Count == 0 && Unconfirmed > 0)
             ? Describe(GivenUp)
         : Queued > 0 ? $"{Queued} of its messages were not sent"
         : null;

@@ -56,7 +56,7 @@ internal interface IPeerProtocol
     {
     }
 
-    /// <summary>Passes on the core's signals about requests.</summary>
+    /// <summary>Passes on the core's signals about requests and channels.</summary>
     void OnSignal(PeerSignal signal)
     {
     }

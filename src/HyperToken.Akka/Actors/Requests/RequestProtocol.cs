@@ -24,10 +24,10 @@ internal sealed class RequestProtocol(RequestHandlers handlers, CancellationToke
 
     /// <summary>Asks another peer. Any thread may call it.</summary>
     public async Task<ReadOnlyMemory<byte>> AskAsync(
-        PeerId target, string type, ReadOnlyMemory<byte> payload, TimeSpan timeout, CancellationToken stop)
+        PeerId target, string type, ReadOnlyMemory<byte> payload, TimeSpan timeout, CancellationToken stop, ChannelId? channel = null)
     {
         stop.ThrowIfCancellationRequested();
-        var ask = new PendingAsk(target, type, payload, timeout);
+        var ask = new PendingAsk(target, type, payload, timeout) { Channel = channel };
 
         // A stopped actor never gets the message.
         using var stopped = peerStopped.UnsafeRegister(static call => FailAsStopped((PendingAsk)call!), ask);
@@ -114,7 +114,7 @@ internal sealed class RequestProtocol(RequestHandlers handlers, CancellationToke
     {
         try
         {
-            ask.Id = _peer.Ask(ask.Target, ask.Type, ask.Payload, ask.Timeout);
+            ask.Id = _peer.Ask(ask.Target, ask.Type, ask.Payload, ask.Timeout, ask.Channel);
             _asks.Add(ask.Id.Value, ask);
         }
         catch (ArgumentException invalid)
@@ -131,7 +131,7 @@ internal sealed class RequestProtocol(RequestHandlers handlers, CancellationToke
 
     private void OnRequest(RequestReceived received)
     {
-        if (_isStopping || handlers.Find(received.Request.Type) is not { } handler)
+        if (_isStopping || handlers.Find(received.Request.Type, received.Request.Request!.Channel) is not { } handler)
         {
             _peer.Respond(received.Request.Id, RequestPart.NoHandler, payload: default);
             return;

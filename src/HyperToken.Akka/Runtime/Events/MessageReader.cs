@@ -12,21 +12,26 @@ namespace HyperToken.Runtime;
 /// </summary>
 internal sealed class MessageReader : IRecipient, IDisposable
 {
-    private readonly string _type;
     private readonly HandlerBacklog _backlog;
     private readonly IActorRef _peer;
     private readonly CancellationTokenRegistration _peerStopped;
     private readonly Channel<bool> _wakeUps = Channel.CreateBounded<bool>(1);
 
-    public MessageReader(string type, BacklogLimit limit, PeerRequester peer)
+    public MessageReader(string type, Subscribers source, BacklogLimit limit, PeerRequester peer)
     {
-        _type = type;
+        Type = type;
+        Source = source;
         _peer = peer.Actor;
         _backlog = new HandlerBacklog(_ => _wakeUps.Writer.TryWrite(true), limit);
 
         // The peer may stop before it hears of this reader.
         _peerStopped = peer.Stopped.UnsafeRegister(_ => _backlog.End(), state: null);
     }
+
+    public string Type { get; }
+
+    /// <summary>The subscribers of the peer, or of one of its channels.</summary>
+    public Subscribers Source { get; }
 
     public long BacklogBytes => _backlog.BacklogBytes;
 
@@ -52,7 +57,7 @@ internal sealed class MessageReader : IRecipient, IDisposable
 
     void IRecipient.Deliver(EnvelopeBody body, int hops)
     {
-        if (body.Type == _type)
+        if (body.Type == Type)
             _backlog.Deliver(body, hops);
     }
 

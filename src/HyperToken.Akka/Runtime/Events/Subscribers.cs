@@ -8,12 +8,17 @@ namespace HyperToken.Runtime;
 /// <summary>
 /// The actors and readers that receive a peer's messages and events. Only the peer's actor uses it. It outlives that actor's crashes.
 /// </summary>
-internal sealed class Subscribers
+/// <param name="peer">For the subscribers of a channel, those of its peer, which count the drops.</param>
+internal sealed class Subscribers(Subscribers? peer = null)
 {
-    /// <summary>The key is an actor, or a reader itself.</summary>
+    /// <summary>The key is an actor, or the recipient itself.</summary>
     private readonly Dictionary<object, IRecipient> _all = [];
 
     private long _dropped;
+    private bool _hasEnded;
+
+    /// <summary>Null unless the first reader of a type gets earlier messages too.</summary>
+    public UnreadMessages? Unread { private get; init; }
 
     public IEnumerable<IActorRef> Actors => _all.Keys.OfType<IActorRef>();
 
@@ -33,12 +38,21 @@ internal sealed class Subscribers
             subscriber.End();
     }
 
-    public void Add(MessageReader reader) => _all.Add(reader, reader);
+    public void Add(IRecipient recipient)
+    {
+        if (recipient is MessageReader reader)
+            Unread?.HandTo(reader, reader.Type);
+
+        if (_hasEnded)
+            recipient.End();
+        else
+            _all.Add(recipient, recipient);
+    }
 
     public void Remove(MessageReader reader) => _all.Remove(reader);
 
     /// <summary>Any thread may call it.</summary>
-    public void CountDropped(int events) => Interlocked.Add(ref _dropped, events);
+    public void CountDropped(int events) => Interlocked.Add(ref (peer ?? this)._dropped, events);
 
     /// <summary>Returns the subscribers that get messages of a type.</summary>
     public IReadOnlyCollection<IRecipient> ReceiversOf(string type) =>
@@ -47,6 +61,7 @@ internal sealed class Subscribers
     /// <summary>Hands the subscribers a message, unless it is internal. Handlers get it with the next <see cref="Flush"/>.</summary>
     public void Deliver(EnvelopeBody body, int hops)
     {
+        Unread?.Add(body, hops);
         if (_all.Count == 0 || !InternalMessageTypes.IsForApplication(body.Type, body.ClientId))
             return;
 
@@ -70,6 +85,7 @@ internal sealed class Subscribers
     /// <summary>Tells the subscribers what is left to tell, because the peer has stopped.</summary>
     public void End()
     {
+        _hasEnded = true;
         Flush();
         foreach (var subscriber in _all.Values)
             subscriber.End();

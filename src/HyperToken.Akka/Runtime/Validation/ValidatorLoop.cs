@@ -33,6 +33,9 @@ internal sealed class ValidatorLoop
             _ = Task.Run(() => RunAsync(stopped), stopped);
     }
 
+    /// <summary>The message that tells the peer's actor to call <see cref="TakeAnswers"/>.</summary>
+    public object WakeUp { private get; init; } = AnswersAvailable.Instance;
+
     public void Post(ValidationWanted request, IActorRef peer)
     {
         // Behind a call that blocks, overdue requests would keep their payloads alive.
@@ -72,7 +75,7 @@ internal sealed class ValidatorLoop
         // A busy peer takes many answers in one turn.
         _answers.Enqueue(new Validated(request, verdicts));
         if (!Interlocked.Exchange(ref _isPeerWoken, true))
-            peer.Tell(AnswersAvailable.Instance, ActorRefs.NoSender);
+            peer.Tell(WakeUp, ActorRefs.NoSender);
     }
 
     /// <summary>Asks the peer's actor to call <see cref="TakeAnswers"/>.</summary>

@@ -257,7 +257,7 @@ internal sealed class LinkQueue
     /// <summary>Whether a frame carries a message of this peer that is not acknowledged: to a leaf, or by a plan without a tree.</summary>
     private bool IsOwnWithoutAck(in EncodedFrame frame) =>
         Window is not null
-        && frame.Decoded is BroadcastFrame { Header: { Hops: 1, Plan: not BroadcastPlan.Repair } header }
+        && frame.Decoded?.Payload is { Header: { Hops: 1, Plan: not BroadcastPlan.Repair } header }
         && (!Forwarder.UsesTree(header.Plan) || header.TimeToLive == 0);
 
     private List<EncodedFrame> WithMarks(List<EncodedFrame> batch)

@@ -1,0 +1,91 @@
+using HyperToken.FanOut;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Peer.Channels;
+using HyperToken.Overlay.Wire;
+using HyperToken.Runtime;
+
+namespace HyperToken.Actors;
+
+/// <summary>
+/// One user of a channel at this peer: its application, or its relay on behalf of pages. Each gets the other's broadcasts too. Any thread
+/// may call it.
+/// </summary>
+/// <param name="name">The channel's name.</param>
+/// <param name="isApplication">False for a relay, which answers no requests and counts against the limit of carried channels.</param>
+/// <param name="requester">Reaches the peer's actor.</param>
+/// <param name="refusal">Returns why the peer takes no broadcasts now, or null.</param>
+internal sealed class ChannelSeat(string name, bool isApplication, PeerRequester requester, Func<Exception?> refusal)
+{
+    private readonly CancellationTokenSource _left = new();
+    private readonly Lock _lock = new();
+    private volatile ChannelHost? _host;
+    private Task? _leaving;
+
+    public string Name => name;
+
+    public ChannelId Id { get; } = ChannelId.Of(name);
+
+    public bool IsApplication => isApplication;
+
+    /// <summary>Judges all of the channel's broadcasts at this peer, while the seat lasts.</summary>
+    public ApplicationValidator<EnvelopeBody>? Validator { get; init; }
+
+    /// <summary>Get the channel's messages and the reports of losses. For the peer's actor alone, once the join has begun.</summary>
+    public required Subscribers Subscribers { get; init; }
+
+    public TaskCompletionSource Joined { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Is cancelled when the seat begins to leave.</summary>
+    public CancellationToken Left => _left.Token;
+
+    /// <summary>Is set by the peer's actor before <see cref="Joined"/> completes.</summary>
+    public ChannelHost? Host
+    {
+        get => _host;
+        set => _host = value;
+    }
+
+    /// <summary>Queues a broadcast, once the channel's validator has accepted it.</summary>
+    public Task<TResult> PublishAsync<TResult>(Publication<TResult> publication)
+    {
+        publication.Token = this;
+        if (!InternalMessageTypes.IsForApplication(publication.Type, publication.ClientId))
+            publication.Fail(new ArgumentException($"The type '{publication.Type}' is reserved."));
+        else if ((RefusalIfLeft() ?? refusal()) is { } cause)
+            publication.Fail(cause);
+        else
+            _host!.Submit(publication);
+
+        return publication.Task;
+    }
+
+    public async Task<MembersListed> ListMembersAsync(CancellationToken stop)
+    {
+        if (RefusalIfLeft() is { } cause)
+            throw cause;
+
+        return await requester.AskAsync<MembersListed>(new ChannelProtocol.ListMembers(this)).WaitAsync(stop).ConfigureAwait(false);
+    }
+
+    /// <summary>Completes when other peers have this peer's last messages, or make no progress with them.</summary>
+    public Task LeaveAsync()
+    {
+        lock (_lock)
+            return _leaving ??= LeaveOnceAsync();
+    }
+
+    public Exception? RefusalIfLeft() =>
+        requester.Stopped.IsCancellationRequested ? requester.StoppedException()
+        : Left.IsCancellationRequested ? new ObjectDisposedException(objectName: null, $"This peer has left the channel '{name}'.")
+        : null;
+
+    private async Task LeaveOnceAsync()
+    {
+        _left.Cancel();
+        Task leaving = requester.AskAsync<PeerRequests.Done>(new ChannelProtocol.Leave(this), Timeout.InfiniteTimeSpan);
+
+        // A peer that has stopped or crashed is in the channel no longer.
+        await leaving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+}

@@ -1,0 +1,82 @@
+using HyperToken.Actors;
+using HyperToken.Overlay.Identity;
+
+namespace HyperToken.Facade;
+
+/// <summary>
+/// Asks the members of a channel one after another, until one answers. A member that is silent may only be slow, so it stays asked while
+/// the next one is.
+/// </summary>
+internal static class MemberAsking
+{
+    /// <summary>The wait doubles for each silent member, so that a large answer is not sent many times.</summary>
+    private static readonly TimeSpan FirstWait = TimeSpan.FromSeconds(2);
+
+    public static async Task<ReadOnlyMemory<byte>> AskAsync(
+        HyperTokenPeer peer, ChannelSeat seat, string type, ReadOnlyMemory<byte> payload, TimeSpan? timeout, CancellationToken stop)
+    {
+        var limit = PeerAsking.TimeoutOf(peer, timeout);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        ended.CancelAfter(limit);
+        try
+        {
+            var members = await ListAsync(seat, ended.Token).ConfigureAwait(false);
+            return await AskInTurnAsync(members, Ask, seat.Name, ended.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
+        {
+            throw new RequestException(
+                RequestFailure.TimedOut, $"No member of the channel '{seat.Name}' has answered '{type}' within {limit.TotalSeconds} s.");
+        }
+        finally
+        {
+            await ended.CancelAsync().ConfigureAwait(false);
+        }
+
+        Task<ReadOnlyMemory<byte>> Ask(PeerId member) => peer.Requests.AskAsync(member, type, payload, limit, ended.Token, seat.Id);
+    }
+
+    /// <summary>An empty list counts only if every participant has answered. Otherwise the next one may have a member.</summary>
+    private static async Task<Queue<PeerId>> ListAsync(ChannelSeat seat, CancellationToken stop)
+    {
+        while (true)
+        {
+            var listed = await seat.ListMembersAsync(stop).ConfigureAwait(false);
+            if (listed.Members.Count > 0)
+                return new Queue<PeerId>(listed.Members);
+            if (!listed.IsPartial)
+                throw new RequestException(RequestFailure.NoRoute, $"No other member of the channel '{seat.Name}' was found.");
+
+            await Task.Delay(FirstWait / 4, stop).ConfigureAwait(false);
+        }
+    }
+
+    private static async Task<ReadOnlyMemory<byte>> AskInTurnAsync(
+        Queue<PeerId> members, Func<PeerId, Task<ReadOnlyMemory<byte>>> ask, string channel, CancellationToken stop)
+    {
+        List<Task<ReadOnlyMemory<byte>>> open = [];
+        var wait = FirstWait;
+        while (true)
+        {
+            if (members.TryDequeue(out var member))
+                open.Add(ask(member));
+
+            var first = Task.WhenAny(open);
+            await ((Task)first).WaitAsync(members.Count > 0 ? wait : Timeout.InfiniteTimeSpan, stop)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            stop.ThrowIfCancellationRequested();
+            if (!first.IsCompleted)
+            {
+                wait *= 2;
+                continue;
+            }
+
+            var call = await first.ConfigureAwait(false);
+            open.Remove(call);
+            if (call.Exception?.InnerException is not RequestException failure)
+                return await call.ConfigureAwait(false);
+            if (open.Count + members.Count == 0)
+                throw new RequestException(failure.Failure, $"No member of the channel '{channel}' has answered. {failure.Message}", failure);
+        }
+    }
+}
