@@ -75,6 +75,8 @@ internal static class ResultBuilder
             Load = LoadStatistics.Of(world, honest, traffic),
             Light = LoadStatistics.OfLight(world, honest),
             Junk = options.Junk is null ? null : world.Validation?.Figures(),
+            Channels = ChannelStatistics.Of(world, isLarge: false),
+            LargeChannel = ChannelStatistics.Of(world, isLarge: true),
             Sends = world.Probes?.Figures(),
             TraceHash = TraceHashOf(world.Peers).ToString("x16"),
             IsPartial = isPartial,

@@ -130,7 +130,7 @@ internal sealed class Traffic
     }
 
     /// <summary>Returns a fraction for a chunk. A pack has no single body to open, and counts as its number of messages.</summary>
-    private static double PayloadsIn(BroadcastFrame frame) =>
+    public static double PayloadsIn(BroadcastFrame frame) =>
         frame.Envelope.TryOpen(out var body) ? 1.0 / body.ChunkCount : frame.Envelope.Count;
 
     private static long Sum(long[] counts, FramePurpose purpose)

@@ -35,7 +35,7 @@ internal sealed class SimulatedLink(Contact to, Queue<(Contact To, Frame Frame)>
     /// <returns>False if the link has too many control frames queued. It then drops all frames.</returns>
     public bool TryAdd(Frame frame, bool isOfLeaf, Instant now)
     {
-        if (frame is BroadcastFrame payload && (isOfLeaf || payload.Pacing is not null))
+        if (frame.Payload is { } payload && (isOfLeaf || payload.Pacing is not null))
             _window ??= new SendWindow(salt: now.Micros << 16);
 
         _window?.HasLeaf = isOfLeaf;
@@ -64,7 +64,7 @@ internal sealed class SimulatedLink(Contact to, Queue<(Contact To, Frame Frame)>
         foreach (var frame in _queue.TakeBatch(_queue.PayloadSpaceIn(_window)))
         {
             Batch.Enqueue(frame);
-            if (_window is { IsPacing: true } && frame.Decoded is BroadcastFrame)
+            if (_window is { IsPacing: true } && frame.Decoded?.Payload is not null)
                 AddMark(_window.OnSent(frame.Length, isOwn: false, now));
         }
 

@@ -67,6 +67,12 @@ public sealed record SimulationOptions
     /// <summary>Further publishers that send junk, or null. Their messages count in the traffic, but not among the deliveries.</summary>
     public JunkOptions? Junk { get; init; }
 
+    /// <summary>Channels, or null. Each of them then has the <see cref="Broadcasts"/>, from random members.</summary>
+    public ChannelOptions? Channels { get; init; }
+
+    /// <summary>Whether the members of <see cref="Channels"/> join during the <see cref="Partition"/>, which then precedes all else.</summary>
+    public bool JoinApart { get; init; }
+
     /// <summary>The share of the peers that have a validator, 0 to 1. It rejects junk, and accepts all other broadcasts.</summary>
     public double Validators { get; init; }
 

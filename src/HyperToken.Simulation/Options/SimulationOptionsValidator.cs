@@ -13,6 +13,7 @@ internal static class SimulationOptionsValidator
 
     private const int MaxLightBroadcasts = 100_000;
     private const int MaxJunkBroadcasts = 1_000_000;
+    private const int MaxChannelDeliveries = 100_000_000;
 
     /// <summary>Checks every option by itself, then their combinations.</summary>
     /// <exception cref="SimulationOptionsException">An option is out of range, contradicts another one, or is not supported.</exception>
@@ -29,6 +30,27 @@ internal static class SimulationOptionsValidator
         CheckFaults(options);
         CheckDuration(options);
         CheckClaims(options);
+        CheckChannels(options);
+    }
+
+    private static void CheckChannels(SimulationOptions options)
+    {
+        if (options is { JoinApart: true } and not { Channels: not null, Partition: not null })
+            throw new SimulationOptionsException("joinApart", "needs channels and a partition", "both of them with it");
+        if (options.Channels is not { } channels)
+            return;
+
+        if (Math.Max(channels.Members, channels.LargeMembers ?? 0) is var members && members > options.Peers)
+            throw new SimulationOptionsException("channels", $"has a channel of {members} members", $"at most the {options.Peers} peers");
+
+        if (channels.Memberships * Math.Max(1, options.Broadcasts) is var deliveries and > MaxChannelDeliveries)
+        {
+            throw new SimulationOptionsException(
+                "channels", $"makes {deliveries} deliveries to record", $"members and broadcasts that make at most {MaxChannelDeliveries}");
+        }
+
+        if (options is not { Publishers: null, Light: null, Junk: null, Validators: 0 })
+            throw new SimulationOptionsException("channels", "cannot be combined with publishers, light, junk or validators", "either");
     }
 
     private static void CheckClaims(SimulationOptions options)

@@ -36,13 +36,15 @@ internal sealed class HostileFilter
 
     /// <summary>Whether this peer forwards a frame after <see cref="Delay"/>.</summary>
     public bool Delays(Frame frame) =>
-        _withBroadcasts == HostileConduct.Delay && frame is BroadcastFrame { Header: { Plan: not BroadcastPlan.Repair, Height: > 0 } };
+        _withBroadcasts == HostileConduct.Delay && frame.Payload is { Header: { Plan: not BroadcastPlan.Repair, Height: > 0 } };
 
     /// <summary>Returns the frame that the honest protocol receives instead.</summary>
     public Frame FilterIncoming(Frame frame)
     {
         switch (frame)
         {
+            case ChannelFrame channel:
+                return channel with { Content = FilterIncoming(channel.Content) };
             case FindNodeFrame find:
                 _lookupTarget = find.Target;
                 _contactsWanted = find.Count;
@@ -62,6 +64,10 @@ internal sealed class HostileFilter
     public Frame? FilterOutgoing(Frame frame) => frame switch
     {
         FindNodeReplyFrame reply when _lies => reply with { Contacts = _all.ClosestTo(_lookupTarget, _contactsWanted, _self.Id) },
+        ChannelFrame channel => FilterOutgoing(channel.Content) is { } content ? channel with { Content = content } : null,
+        VisitFrame { Path.Count: > 0 } when _lies => null,
+        VisitReplyFrame reply when _lies => reply with { Participants = [] },
+        GreetingReplyFrame when _lies => new GreetingReplyFrame([]),
         _ when ForwardsHonestly => frame,
         AckFrame or HaveFrame or WantFrame when _withBroadcasts == HostileConduct.Drop => null,
         AckFrame ack => ack with { Height = _requestedHeight },

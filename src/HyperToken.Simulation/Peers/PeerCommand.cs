@@ -50,8 +50,8 @@ internal closed record PeerCommand
     /// <summary>Looks for the claim with this number.</summary>
     internal sealed record FindClaim(int Number) : PeerCommand;
 
-    /// <summary>Lets <see cref="Records.SimulatedRecords"/> give the peer an input, unless the peer is down.</summary>
-    internal sealed record UseRecords(Action<SimulatedPeer, Instant> Input) : PeerCommand;
+    /// <summary>Lets the simulated application act, whether or not its peer is up.</summary>
+    internal sealed record Call(Action<SimulatedPeer, Instant> Input) : PeerCommand;
 
     /// <summary>Publishes the broadcast with this number.</summary>
     internal sealed record Publish(int Number) : PeerCommand;

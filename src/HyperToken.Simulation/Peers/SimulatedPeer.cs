@@ -5,6 +5,7 @@ using HyperToken.Overlay.Broadcast.Validation;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Peer.Channels;
 using HyperToken.Overlay.Wire;
 using HyperToken.Simulation.Engine;
 using HyperToken.Simulation.Runs;
@@ -153,6 +154,13 @@ internal sealed class SimulatedPeer : IPeerOutput
         return true;
     }
 
+    /// <inheritdoc cref="LocalPeer.Run"/>
+    public void Run(Action<Turn> call, Instant now) => _peer!.Run(call, _network.OwnTime(now));
+
+    /// <summary>Lets the application react to a signal once the peer's step has ended.</summary>
+    public void CallLater(Action<SimulatedPeer, Instant> input) =>
+        _network.PostToSelf(_worker.Now + TimeSpan.FromMicroseconds(_world.Links.MinMicros), Index, new PeerCommand.Call(input));
+
     /// <summary>Runs the timers that are due.</summary>
     public void Advance(Instant now)
     {
@@ -235,6 +243,9 @@ internal sealed class SimulatedPeer : IPeerOutput
                 break;
             case RequestCompleted ended:
                 _world.Requests!.OnCompleted(ended, _worker.Now);
+                break;
+            case ChannelSignal channel:
+                _world.Channels?.OnSignal(this, channel, _worker.Now);
                 break;
             case ReachKnown count:
                 _world.Probes?.OnCounted(count);
@@ -337,6 +348,7 @@ internal sealed class SimulatedPeer : IPeerOutput
                 _world.Deliveries?.Forget(Index);
                 _world.Observer?.PeerStarted(Index, join.Seeds);
                 _peer!.Join(join.Seeds, now);
+                _world.Channels?.OnStarted(this, now);
                 break;
             case PeerCommand.ReplaceRoutingTable replace when IsUp:
                 Contact[] linked = [.. _peer!.Peer.Neighbours.Linked];
@@ -350,6 +362,7 @@ internal sealed class SimulatedPeer : IPeerOutput
                 _peer = null;
                 _waiting = null;
                 PendingOperations = 0;
+                _world.Channels?.OnCrashed(this);
                 break;
             case PeerCommand.Sleep:
                 _suspension = new Suspension(_world.Options.Sleep!);
@@ -398,8 +411,8 @@ internal sealed class SimulatedPeer : IPeerOutput
             case PeerCommand.FindClaim find when IsUp:
                 _peer!.FindClaims(_world.Claims!.BeginSearch(find.Number, now), ownNow);
                 break;
-            case PeerCommand.UseRecords use when IsUp:
-                use.Input(this, now);
+            case PeerCommand.Call call:
+                call.Input(this, now);
                 break;
             case PeerCommand.Publish publish when IsUp:
                 Call(publish.Number, now);
@@ -441,6 +454,7 @@ internal sealed class SimulatedPeer : IPeerOutput
         var from = _world.SenderOf(item);
         _lastSender = (from, item.Sender);
         _worker.Traffic.CountReceived(frame);
+        _world.Channels?.OnFrame(this, frame);
         _network.OnFrame(from, item);
         if (_world.Validation is { } validation && _peer!.Peer.Neighbours.Role?.Primary?.Id == from.Id)
             validation.OnPrimary(Index, item.Sender);

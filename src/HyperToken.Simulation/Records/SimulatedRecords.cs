@@ -70,7 +70,11 @@ internal sealed class SimulatedRecords(SimulationWorld world)
     }
 
     private void Schedule(int peer, Instant at, Action<SimulatedPeer, Instant> input) =>
-        world.Commands.Add(peer, at, new PeerCommand.UseRecords(input));
+        world.Commands.Add(peer, at, new PeerCommand.Call((host, now) =>
+        {
+            if (host.IsUp)
+                input(host, now);
+        }));
 
     private void Begin(RecordCall call, SimulatedPeer peer, Instant now)
     {

@@ -29,6 +29,7 @@ internal static class SimulationReport
             Titled("On the wire", LoadTable.Format(results)),
             Titled("Light publishers", LightTable.Format(results)),
             Titled("Junk", JunkTable.Format(results)),
+            Titled("Channels", ChannelTable.Format(results)),
             Titled("Large messages", LargeBroadcastTable.Format(results)),
             Titled("Lookups", LookupTable.Format(results)),
             Titled("Direct messages", SendTable.Format(results)),

@@ -86,31 +86,46 @@ internal static class ResultFigures
         Trailing("loadRefused", result => result.Load?.Refused),
         Trailing("loadFairness", result => result.Load?.Fairness),
         Trailing("loadGoodput", result => result.Load?.Goodput),
-        Trailing("loadFromCallMsP50", result => result.Load?.FromCallMs?.P50),
-        Trailing("loadFromCallMsP90", result => result.Load?.FromCallMs?.P90),
-        Trailing("loadFromCallMsP99", result => result.Load?.FromCallMs?.P99),
-        Trailing("loadFromCallMsMax", result => result.Load?.FromCallMs?.Max),
+        .. OfLatencies("loadFromCallMs", result => result.Load?.FromCallMs),
         Trailing("loadDroppedFrames", result => result.Load?.DroppedFrames),
         Trailing("sendsCount", result => result.Sends?.Count),
         Trailing("sendsFailed", result => result.Sends?.Failed),
-        Trailing("sendsConfirmedMsP50", result => result.Sends?.ConfirmedMs?.P50),
-        Trailing("sendsConfirmedMsP90", result => result.Sends?.ConfirmedMs?.P90),
-        Trailing("sendsConfirmedMsP99", result => result.Sends?.ConfirmedMs?.P99),
-        Trailing("sendsConfirmedMsMax", result => result.Sends?.ConfirmedMs?.Max),
+        .. OfLatencies("sendsConfirmedMs", result => result.Sends?.ConfirmedMs),
         Trailing("lightCalls", result => result.Light?.Calls),
         Trailing("lightUnpublished", result => result.Light?.Unpublished),
-        Trailing("lightFromCallMsP50", result => result.Light?.FromCallMs?.P50),
-        Trailing("lightFromCallMsP90", result => result.Light?.FromCallMs?.P90),
-        Trailing("lightFromCallMsP99", result => result.Light?.FromCallMs?.P99),
-        Trailing("lightFromCallMsMax", result => result.Light?.FromCallMs?.Max),
+        .. OfLatencies("lightFromCallMs", result => result.Light?.FromCallMs),
         Trailing("junkPublished", result => result.Junk?.Published),
         Trailing("junkDelivered", result => result.Junk?.Delivered),
         Trailing("junkForwarded", result => result.Junk?.Forwarded),
         Trailing("junkMutes", result => result.Junk?.Mutes),
+        .. OfChannels("channels", result => result.Channels),
+        .. OfChannels("largeChannel", result => result.LargeChannel),
     ];
 
     /// <summary>Returns the figure with this name, or null.</summary>
     public static ResultFigure? Find(string name) => All.FirstOrDefault(figure => figure.Name == name);
+
+    private static IEnumerable<ResultFigure> OfChannels(string prefix, Func<SimulationResult, ChannelFigures?> of) =>
+    [
+        Trailing($"{prefix}Expected", result => of(result)?.Expected),
+        Trailing($"{prefix}UnexplainedMisses", result => of(result)?.UnexplainedMisses),
+        Trailing($"{prefix}DeliveredTwice", result => of(result)?.DeliveredTwice),
+        Trailing($"{prefix}CopiesAtMember", result => of(result)?.CopiesAtMember),
+        Trailing($"{prefix}AllCopies", result => of(result)?.AllCopies),
+        Trailing($"{prefix}CopiesAtOtherLeaves", result => of(result)?.CopiesAtOtherLeaves),
+        Trailing($"{prefix}OtherServersRate", result => of(result)?.OtherServersRate),
+        .. OfLatencies($"{prefix}LatencyMs", result => of(result)?.LatencyMs),
+        .. OfLatencies($"{prefix}FirstMessageMs", result => of(result)?.FirstMessageMs),
+        Trailing($"{prefix}UpkeepBytes", result => of(result)?.UpkeepBytes),
+    ];
+
+    private static IEnumerable<ResultFigure> OfLatencies(string prefix, Func<SimulationResult, Latencies?> of) =>
+    [
+        Trailing($"{prefix}P50", result => of(result)?.P50),
+        Trailing($"{prefix}P90", result => of(result)?.P90),
+        Trailing($"{prefix}P99", result => of(result)?.P99),
+        Trailing($"{prefix}Max", result => of(result)?.Max),
+    ];
 
     private static ResultFigure Trailing(string name, Func<SimulationResult, double?> of) =>
         new(name, of) { IsOptional = true, IsTrailing = true };

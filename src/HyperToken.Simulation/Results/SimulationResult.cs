@@ -170,6 +170,14 @@ public sealed record SimulationResult
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public JunkFigures? Junk { get; init; }
 
+    /// <summary>The figures of the <see cref="SimulationOptions.Channels"/> but the large one, or null if there were none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ChannelFigures? Channels { get; init; }
+
+    /// <summary>The figures of the channel with <see cref="ChannelOptions.LargeMembers"/>, or null if there was none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ChannelFigures? LargeChannel { get; init; }
+
     /// <summary>The outcome of the direct messages, or null if there were none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SendFigures? Sends { get; init; }

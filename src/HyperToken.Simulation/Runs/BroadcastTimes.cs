@@ -8,6 +8,7 @@ internal sealed class BroadcastTimes(SimulationOptions options)
 {
     private static readonly TimeSpan AfterLastBroadcast = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan TimeToReattach = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan TimeToMendChannels = TimeSpan.FromMinutes(2);
 
     /// <summary>
     /// The time after which the simulation may end: after the last broadcast and the last crash, plus the time for leaves to replace
@@ -27,7 +28,7 @@ internal sealed class BroadcastTimes(SimulationOptions options)
     }
 
     /// <summary>The time at which the phase ends at the latest.</summary>
-    public TimeSpan LatestEnd => options.Duration ?? EarliestEnd + AfterLastBroadcast;
+    public TimeSpan LatestEnd => options.Duration ?? EarliestEnd + (options.Channels is null ? AfterLastBroadcast : TimeToMendChannels);
 
     public TimeSpan Of(int broadcast) => TimeOf(broadcast, options.Rate);
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Supernode;
+using HyperToken.Simulation.Channels;
 using HyperToken.Simulation.Claims;
 using HyperToken.Simulation.Engine;
 using HyperToken.Simulation.Measures;
@@ -36,6 +37,7 @@ internal sealed class SimulationRun
     private readonly Lazy<Func<SimulationOptions, SimulationWorld>> _copier;
     private Instant[]? _crashTimes;
     private ClaimPhase? _claims;
+    private ChannelPhase? _channels;
     private TimeSpan _buildTime, _buildTimeOfOriginal;
 
     public SimulationRun(SimulationOptions options, IProgress<SimulationProgress>? progress, CancellationToken stop)
@@ -78,8 +80,9 @@ internal sealed class SimulationRun
     /// <summary>Runs the phases that follow <see cref="Build"/>.</summary>
     public SimulationResult Measure()
     {
+        JoinChannels();
         if (_options.Silence is { } silence)
-            Idle(silence);
+            PassSilence(silence);
         if (_options is { EffectiveCrashShare: > 0, CrashBefore: true, Silence: not null })
             CrashNow(ChooseVictims());
         if (_options.Stale > 0)
@@ -110,6 +113,24 @@ internal sealed class SimulationRun
 
     /// <summary>Lets time pass in which no peer publishes or asks for anything.</summary>
     public void Idle(TimeSpan time) => RunTasks(SimulationPhase.Settling, time, () => 0, total: 1);
+
+    /// <summary>Lets the members of channels join, unless they have.</summary>
+    public void JoinChannels()
+    {
+        if (_options.Channels is null || _channels is not null)
+            return;
+
+        _channels = new ChannelPhase(_world, Idle);
+        _channels.Join();
+    }
+
+    private void PassSilence(TimeSpan silence)
+    {
+        if (_channels is null)
+            Idle(silence);
+        else
+            _channels.MeasureUpkeep(silence);
+    }
 
     private void BuildByProtocol()
     {
@@ -221,12 +242,11 @@ internal sealed class SimulationRun
 
         var start = _world.Loop.Now;
         var times = new BroadcastTimes(_options);
-        var earliestEnd = start + times.EarliestEnd;
         var latestEnd = start + times.LatestEnd;
         FirstBroadcastAt = start;
         LatestEnd = latestEnd;
-        _world.Deliveries = new DeliveryLog(_options.Peers, _options.AllBroadcasts);
-        _world.Links.Partition?.ScheduleRelativeTo(start);
+        if (!_options.JoinApart)
+            _world.Links.Partition?.ScheduleRelativeTo(start);
         if (_world.Links.Sleep is { } sleep)
             ScheduleSleep(sleep, start);
         if (_options is { EffectiveCrashShare: > 0, CrashBefore: false })
@@ -241,16 +261,23 @@ internal sealed class SimulationRun
 
         // A peer that will crash publishes nothing, because its message could be lost with it.
         var origins = Array.FindAll(upAtStart, index => SurvivesCrashes(index) && !_world.Peers[index].IsHostile);
-        new BroadcastSchedule(_world, _churn, _random, start).Add(origins);
-        var over = new EndOfBroadcasts(_world, earliestEnd, latestEnd);
+        var isOver = _channels?.ScheduleBroadcasts(origins, start) ?? ScheduleBroadcasts(origins, start, times);
         var events = _world.Events;
         var allocated = GC.GetTotalAllocatedBytes();
         _world.Loop.RunUntil(() =>
         {
             _progress.Report(SimulationPhase.Broadcasting, Math.Min(1, (_world.Loop.Now - start) / (latestEnd - start)));
-            return _stop.IsCancellationRequested || over.IsReached();
+            return _stop.IsCancellationRequested || _world.Loop.Now >= latestEnd || isOver();
         });
         BroadcastCost = (_world.Events - events, GC.GetTotalAllocatedBytes() - allocated);
+    }
+
+    /// <summary>Returns a function that says whether the broadcasts are over.</summary>
+    private Func<bool> ScheduleBroadcasts(int[] origins, Instant start, BroadcastTimes times)
+    {
+        _world.Deliveries = new DeliveryLog(_options.Peers, _options.AllBroadcasts);
+        new BroadcastSchedule(_world, _churn, _random, start).Add(origins);
+        return new EndOfBroadcasts(_world, start + times.EarliestEnd, start + times.LatestEnd).IsReached;
     }
 
     private void StartValidators(Instant start)

@@ -109,6 +109,9 @@ internal sealed class SimulationWorld
     /// <summary>Null unless peers put and get the application's records.</summary>
     public Records.SimulatedRecords? Records { get; set; }
 
+    /// <summary>Null until the members of channels begin to join.</summary>
+    public Channels.SimulatedChannels? Channels { get; set; }
+
     /// <summary>The hostile peers next to the keys of the claims, or null if there are none.</summary>
     public HostileKeepers? HostileKeepers { get; }
 
@@ -174,15 +177,16 @@ internal sealed class SimulationWorld
     public bool HasCrashedPermanently(int peer, Instant now) => _crashTimes[peer] <= now;
 
     /// <summary>
-    /// Whether a peer is cut off from a broadcast until the end, sleeps until then or until it expires, or does not accept it.
+    /// Whether a peer <see cref="IsKeptFrom"/> a broadcast, or does not accept it.
     /// </summary>
-    public bool ExplainsMiss(int peer, int number, Instant end)
-    {
-        var publishedAt = Deliveries!.PublishedAt(number);
-        return Links.Partition?.Separates(Deliveries.OriginOf(number), peer, publishedAt, end) == true
-            || Links.Sleep?.SleepsThrough(peer, publishedAt, Instant.Min(end, publishedAt + Settings.Broadcast.Repair.Window)) == true
-            || Validators?.Accepts(peer, number, Deliveries.OriginOf(number)) == false;
-    }
+    public bool ExplainsMiss(int peer, int number, Instant end) =>
+        IsKeptFrom(peer, Deliveries!.OriginOf(number), Deliveries.PublishedAt(number), end)
+        || Validators?.Accepts(peer, number, Deliveries.OriginOf(number)) == false;
+
+    /// <summary>Whether a peer is cut off from a broadcast until the end, or sleeps until then or until it expires.</summary>
+    public bool IsKeptFrom(int peer, int origin, Instant publishedAt, Instant end) =>
+        Links.Partition?.Separates(origin, peer, publishedAt, end) == true
+        || Links.Sleep?.SleepsThrough(peer, publishedAt, Instant.Min(end, publishedAt + Settings.Broadcast.Repair.Window)) == true;
 
     /// <summary>Returns the broadcast traffic of all peers.</summary>
     public Traffic TotalTraffic()

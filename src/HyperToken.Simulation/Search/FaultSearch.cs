@@ -107,6 +107,7 @@ internal sealed class FaultSearch
             .. new RequestRun(seed, stop).Run(),
             .. new BanRun(seed, stop).Run(),
             .. new RecordRun(seed, stop).Run(),
+            .. new ChannelRun(seed, stop).Run(),
             .. ExamineService(scenario),
         ];
         if (seed % (ulong)_options.CompareThreadsEvery != 0 || stop.IsCancellationRequested)

@@ -37,6 +37,9 @@ internal sealed class WireTally
     private readonly Func<int, int, int> _weightOf;
     private readonly Dictionary<(int, int), Instant> _lastUsed = [];
     private readonly Dictionary<string, WireCost> _costs = [];
+
+    // The links that have not had a frame yet, and those whose last one belonged to a channel.
+    private readonly HashSet<(int, int)> _dialled = [], _usedByChannel = [];
     private readonly Lock _lock = new();
 
     /// <param name="world">The network, whose links count from now on.</param>
@@ -51,6 +54,9 @@ internal sealed class WireTally
         }
     }
 
+    /// <summary>The bytes of the frames of channels, of the handshakes before them, and of the probes after them.</summary>
+    public double ChannelBytes { get; private set; }
+
     public void OnFrame(int from, int to, Frame frame, Instant now)
     {
         // A response carries TCP's acknowledgement of its request.
@@ -59,8 +65,16 @@ internal sealed class WireTally
         var link = LinkOf(from, to);
         lock (_lock)
         {
-            if (EndSilence(link, now) >= IdleTimeout)
+            var wasIdle = EndSilence(link, now) >= IdleTimeout;
+            var isNew = _dialled.Remove(link) || wasIdle;
+            if (wasIdle)
                 Add("handshake", link, Handshake);
+
+            if (frame is ChannelFrame)
+            {
+                ChannelBytes += bytes + (isNew ? Handshake.Bytes : 0);
+                _usedByChannel.Add(link);
+            }
 
             _lastUsed[link] = now;
             Add(frame.Kind.ToString(), link, new WireCost(1, packets, bytes));
@@ -72,6 +86,7 @@ internal sealed class WireTally
         lock (_lock)
         {
             _lastUsed[LinkOf(from, to)] = now;
+            _dialled.Add(LinkOf(from, to));
             Add("handshake", LinkOf(from, to), Handshake);
         }
     }
@@ -102,6 +117,10 @@ internal sealed class WireTally
         AnnounceFrame or HelloFrame => ContactProofBytes,
         FindNodeReplyFrame reply => reply.Contacts.Count * ContactProofBytes,
         RegisteredFrame registered => registered.Others.Count * ContactProofBytes,
+        ChannelFrame channel => ProofBytesOf(channel.Content),
+        VisitFrame visit => visit.Participants.Count * ContactProofBytes,
+        VisitReplyFrame reply => reply.Participants.Count * ContactProofBytes,
+        GreetingReplyFrame reply => reply.Participants.Count * ContactProofBytes,
         _ => 0,
     };
 
@@ -112,7 +131,9 @@ internal sealed class WireTally
             return TimeSpan.Zero;
 
         var probe = new WireCost(Count: 1, Packets: 3, Bytes: (2 * (KeepAliveFrameBytes + RecordBytes)) + (3 * PacketBytes));
-        Add(KeepAlive, link, probe * Math.Floor(Math.Max(0, Durations.Shorter(now - since, IdleTimeout) / ProbeAfter)));
+        var probes = probe * Math.Floor(Math.Max(0, Durations.Shorter(now - since, IdleTimeout) / ProbeAfter));
+        Add(KeepAlive, link, probes);
+        ChannelBytes += _usedByChannel.Remove(link) ? probes.Bytes : 0;
         return now - since;
     }
 

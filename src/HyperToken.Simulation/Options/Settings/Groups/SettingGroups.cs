@@ -243,6 +243,22 @@ internal static class BroadcastSettings
             text => PublishersText.Read(text) is var (count, rate) ? new JunkOptions(count, rate) : null,
             junk => PublishersText.Write(junk.Count, junk.Rate),
             junk => PublishersText.IsAllowed(junk.Count, junk.Rate)),
+        make.CustomOrNone(
+            "channels",
+            "NxM+L",
+            "N channels of M random members each, and with +L one of L members; the broadcasts are then made in each channel, and a "
+                + "tenth of the members join meanwhile",
+            ChannelsText.Allowed,
+            o => o.Channels,
+            (o, channels) => o with { Channels = channels },
+            ChannelsText.Read,
+            ChannelsText.Write,
+            ChannelsText.IsAllowed),
+        make.Flag(
+            "joinApart",
+            "The members of --channels join in the middle of the --partition, and the silence and the broadcasts follow its end",
+            o => o.JoinApart,
+            (o, on) => o with { JoinApart = on }),
         make.Number(
             "validators",
             "P",
