@@ -48,7 +48,8 @@ internal sealed class Answering(HyperTokenPeer peer, ChannelSeat? channel)
         async Task<ReadOnlyMemory<byte>> AnswerAsync(EnvelopeBody request, CancellationToken stop)
         {
             // The core has asked the validator about requests outside channels.
-            if (channel?.Validator is { } validator && (await validator.JudgeAsync(request).ConfigureAwait(false))?.Kind != VerdictKind.Accept)
+            if (channel?.Validator is { } validator
+                && (await validator.JudgeAsync(request).ConfigureAwait(false))?.Kind != VerdictKind.Accept)
                 throw new RequestException("Its validator has not accepted the request.");
 
             var answer = await handler(Read<TRequest>(request), stop).ConfigureAwait(false);

@@ -76,7 +76,7 @@ internal static class MemberAsking
             if (call.Exception?.InnerException is not RequestException failure)
                 return await call.ConfigureAwait(false);
             if (open.Count + members.Count == 0)
-                throw new RequestException(failure.Failure, $"No member of the channel '{channel}' has answered. {failure.Message}", failure);
+                throw new RequestException(failure.Failure, $"No member of '{channel}' has answered. {failure.Message}", failure);
         }
     }
 }

@@ -20,8 +20,8 @@ public static class PeerChannelExtensions
     /// <param name="peer">The peer.</param>
     /// <param name="name">1 to 256 bytes in UTF-8. Every byte counts.</param>
     /// <param name="validator">
-    /// Judges the channel's broadcasts, this peer's own too, and its requests, as <see cref="PeerOptions.Validator"/> does outside channels.
-    /// Its verdicts and mutes stay in the channel, and the peer's validator sees nothing of it.
+    /// Judges the channel's broadcasts, this peer's own too, and its requests, as <see cref="PeerOptions.Validator"/> does outside
+    /// channels. Its verdicts and mutes stay in the channel, and the peer's validator sees nothing of it.
     /// </param>
     /// <param name="stop">Cancels the join.</param>
     /// <returns>The channel. Dispose it to leave.</returns>
@@ -143,8 +143,9 @@ public sealed class PeerChannel : IAsyncDisposable
             : PeerAsking.AskAsync<TAnswer>(_peer, member, type, request, timeout, Seat.Id, stop);
 
     /// <summary>Answers the channel's requests of one type, until it is left. Other channels have handlers of their own.</summary>
-    /// <inheritdoc cref="PeerAsking.Answer{TRequest, TAnswer}(HyperTokenPeer, string, Func{TRequest, PeerId, CancellationToken, Task{TAnswer}})"
-    ///     path="/*[not(self::summary) and not(@name='peer')]"/>
+    /// <param name="type">The application's name for the kind of request. It can have one handler.</param>
+    /// <param name="handler">Gets the request and the id of the member that asks, as a handler of <see cref="PeerAsking"/> does.</param>
+    /// <returns>Dispose it to remove the handler.</returns>
     public IDisposable Answer<TRequest, TAnswer>(string type, Func<TRequest, PeerId, CancellationToken, Task<TAnswer>> handler)
         where TAnswer : notnull => Answering.Add(type, handler);
 

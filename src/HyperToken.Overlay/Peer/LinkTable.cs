@@ -53,7 +53,9 @@ internal sealed class LinkTable<TLink>(PeerId self, IDictionary<PeerId, TLink> l
 
     /// <summary>Returns the contacts whose links have to close, so that the newest is within the <see cref="LinkBudget"/>.</summary>
     public IReadOnlyList<Contact> ExcessBeside(in PeerId newest, int maxLinks, PeerNeighbours neighbours) =>
-        LinkBudget.MayBeExceeded(Count - (neighbours.ChannelLinks?.SparedCount ?? 0), maxLinks, neighbours.Role) ? LinkBudget.ExcessBeside(newest, LastUses, maxLinks, neighbours) : [];
+        LinkBudget.MayBeExceeded(Count - (neighbours.ChannelLinks?.SparedCount ?? 0), maxLinks, neighbours.Role)
+            ? LinkBudget.ExcessBeside(newest, LastUses, maxLinks, neighbours)
+            : [];
 }
 
 /// <summary>What a <see cref="LinkTable{TLink}"/> has to know of a link.</summary>

@@ -77,8 +77,14 @@ internal sealed class PeerFeatures
         };
         _features = [Network, DirectRouter, Records];
         _createChannels = () => new ChannelExchange(
-            settings, incarnation, () => Self, authentication, new RoutedFrames(DirectRouter, messages, authentication.Verifier, () => Self),
-            random, counters, scratch);
+            settings,
+            incarnation,
+            () => Self,
+            authentication,
+            new RoutedFrames(DirectRouter, messages, authentication.Verifier, () => Self),
+            random,
+            counters,
+            scratch);
         if (settings.ChecksReachability && self.IsDialable)
         {
             var address = new OwnAddress(self.Address, settings.LocalAddress);

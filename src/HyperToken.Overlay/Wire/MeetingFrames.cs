@@ -139,7 +139,8 @@ internal sealed record ParticipantFilter(IReadOnlyList<uint> Known, ReadOnlyMemo
 /// <summary>Converts lists of ids to fields of overlay.proto and back.</summary>
 internal static class IdList
 {
-    public static IEnumerable<ByteString> Write(IEnumerable<PeerId> ids) => ids.Select(id => UnsafeByteOperations.UnsafeWrap(id.ToByteArray()));
+    public static IEnumerable<ByteString> Write(IEnumerable<PeerId> ids) =>
+        ids.Select(id => UnsafeByteOperations.UnsafeWrap(id.ToByteArray()));
 
     /// <summary>Returns null if the list is too long, or has something else than ids.</summary>
     public static PeerId[]? TryRead(IReadOnlyList<ByteString> ids, int maxCount) =>

@@ -54,7 +54,7 @@ internal sealed class ChannelPhase
             _idle(rest);
     }
 
-    /// <summary>Lets a silence pass, and measures the upkeep in its second half, when the visits after the joins have become rare.</summary>
+    /// <summary>Lets a silence pass, and measures the upkeep in its second half, when visits have become rare.</summary>
     public void MeasureUpkeep(TimeSpan silence)
     {
         var wire = new WireTally(_world, static (_, _) => 1);

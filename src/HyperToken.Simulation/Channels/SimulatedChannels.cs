@@ -154,7 +154,8 @@ internal sealed class SimulatedChannels
         var number = DeliveryLog.NumberOf(message);
         var traffic = TrafficOf(member.Channel.IsLarge);
         if (member.Stay is not { } stay || member.Channel.Publications[number] is not { } published
-            || message.Origin != _world.Contacts[published.Origin.Peer].Id || !message.Payload.Span.SequenceEqual(_world.PayloadOf(number).Span))
+            || message.Origin != _world.Contacts[published.Origin.Peer].Id
+            || !message.Payload.Span.SequenceEqual(_world.PayloadOf(number).Span))
         {
             traffic.CountWrongDelivery();
             return;

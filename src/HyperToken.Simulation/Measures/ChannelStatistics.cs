@@ -18,7 +18,8 @@ internal static class ChannelStatistics
             return null;
 
         var members = HonestMembers(world, channels).ToArray();
-        var owed = members.SelectMany(member => member.Channel.OwedTo(member.Stay!), (member, each) => member.Stay!.LatencyMicros[each.Number]);
+        var owed = members.SelectMany(
+            member => member.Channel.OwedTo(member.Stay!), (member, each) => member.Stay!.LatencyMicros[each.Number]);
         var firstMessages = members.Where(member => member.IsLate && member.Stay!.FirstMessageAt != Instant.Never)
             .Select(member => int.CreateSaturating(member.Stay!.FirstMessageAt.Micros - member.Stay.BeganAt.Micros));
         var traffic = world.Channels.TrafficOf(isLarge);

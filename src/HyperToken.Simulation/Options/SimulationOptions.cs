@@ -70,7 +70,7 @@ public sealed record SimulationOptions
     /// <summary>Channels, or null. Each of them then has the <see cref="Broadcasts"/>, from random members.</summary>
     public ChannelOptions? Channels { get; init; }
 
-    /// <summary>Whether the members of <see cref="Channels"/> join during the <see cref="Partition"/>, which then precedes all else.</summary>
+    /// <summary>Whether the members of <see cref="Channels"/> join during the <see cref="Partition"/>, which then comes first.</summary>
     public bool JoinApart { get; init; }
 
     /// <summary>The share of the peers that have a validator, 0 to 1. It rejects junk, and accepts all other broadcasts.</summary>

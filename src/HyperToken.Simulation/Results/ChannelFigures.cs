@@ -3,7 +3,7 @@ namespace HyperToken.Simulation.Results;
 /// <summary>The cost and the reach of the broadcasts in channels.</summary>
 public sealed record ChannelFigures
 {
-    /// <summary>The number of expected deliveries. A member is owed the others' broadcasts from the moment its join has completed.</summary>
+    /// <summary>The number of expected deliveries. A member is owed the others' broadcasts once its join has completed.</summary>
     public required long Expected { get; init; }
 
     /// <summary>The expected deliveries that are missing, although another member has the broadcast and could pass it on.</summary>

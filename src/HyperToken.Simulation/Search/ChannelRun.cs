@@ -111,7 +111,10 @@ internal sealed class ChannelRun(ulong seed, CancellationToken stop)
         var topology = topologies[random.Next(topologies.Length)];
         var peers = random.Chance(80) || topology == Topology.Naive ? random.Between(8, 40) : random.Between(41, 120);
         var partition = random.Chance(50)
-            ? new PartitionOptions(random.Between(10, 60) / 100.0, random.Seconds(0, 15), random.Seconds(1, 40)) { IsOneWay = random.Chance(30) }
+            ? new PartitionOptions(random.Between(10, 60) / 100.0, random.Seconds(0, 15), random.Seconds(1, 40))
+            {
+                IsOneWay = random.Chance(30),
+            }
             : null;
         var hasCrashes = random.Chance(40);
         var broadcasts = random.Between(4, 20);

@@ -133,7 +133,10 @@ public sealed class FrameFuzzTests
         FrameKind.Channel when Arbitrary(random) is var content and not ChannelFrame =>
             new ChannelFrame(ChannelId.Read(RandomBytes(random, ChannelId.Size)), content),
         FrameKind.Visit => new VisitFrame(
-            [ArbitraryContact(random)], (VisitPurpose)(1 + random.Next(3)), TimeSpan.FromSeconds(1 + random.Next(9999)), ArbitraryFilter(random))
+            [ArbitraryContact(random)],
+            (VisitPurpose)(1 + random.Next(3)),
+            TimeSpan.FromSeconds(1 + random.Next(9999)),
+            ArbitraryFilter(random))
         {
             Path = ArbitraryPeers(random),
             IsCopy = random.Next(2) == 0,
@@ -147,7 +150,8 @@ public sealed class FrameFuzzTests
         _ => GoodbyeFrame.Instance,
     };
 
-    private static PeerId[] ArbitraryPeers(RandomSource random) => [.. Enumerable.Range(0, random.Next(17)).Select(_ => PeerId.Random(random))];
+    private static PeerId[] ArbitraryPeers(RandomSource random) =>
+        [.. Enumerable.Range(0, random.Next(17)).Select(_ => PeerId.Random(random))];
 
     private static ParticipantFilter ArbitraryFilter(RandomSource random) =>
         new([.. Enumerable.Range(0, random.Next(40)).Select(_ => (uint)random.NextBits())], RandomBytes(random, random.Next(33)));

@@ -12,7 +12,7 @@ using HyperToken.Runtime;
 
 namespace HyperToken.Actors;
 
-/// <summary>Connects the channels that this peer has joined with the core's <see cref="ChannelExchange"/>, inside the peer's actor.</summary>
+/// <summary>Connects this peer's channels with the core's <see cref="ChannelExchange"/>, inside the peer's actor.</summary>
 internal sealed class ChannelProtocol(PeerBlueprint blueprint) : IPeerProtocol
 {
     private readonly Dictionary<ChannelId, ChannelHost> _hosts = [];
@@ -175,9 +175,9 @@ internal sealed class ChannelProtocol(PeerBlueprint blueprint) : IPeerProtocol
         if (_hasLeft)
             return new PeerUnavailableException("The peer has left its network.");
         if (host?.Seats.Exists(other => other.IsApplication == seat.IsApplication) == true)
-            return new InvalidOperationException($"This peer has already joined the channel '{seat.Name}'. Use that one, or leave it first.");
+            return new InvalidOperationException($"This peer is in the channel '{seat.Name}' already. Use that, or leave it first.");
         if (seat.IsApplication && _applicationSeats >= limits.MaxJoined)
-            return new PeerBusyException($"This peer is in {limits.MaxJoined} channels. Leave one, or raise hypertoken.channels.max-joined.");
+            return new PeerBusyException($"The peer is in {limits.MaxJoined} channels. Leave one or raise hypertoken.channels.max-joined.");
         if (!seat.IsApplication && _relaySeats >= limits.MaxCarried)
             return new PeerBusyException($"This relay carries {limits.MaxCarried} channels. Raise hypertoken.channels.max-carried.");
 

@@ -178,7 +178,8 @@ internal sealed class Publisher(
 
         // A call with progress reports completes only after the links have the message.
         var mustReachLinks = false;
-        for (var left = Capacity.Messages; left > 0 && _source.IsElementEmpty && Capacity.IsAvailable && queue.TryTake(out var next); left--)
+        var left = Capacity.Messages;
+        while (left-- > 0 && _source.IsElementEmpty && Capacity.IsAvailable && queue.TryTake(out var next))
         {
             Publish(next, now);
             mustReachLinks |= next.Progress is not null;

@@ -8,7 +8,7 @@ using HyperToken.Transport;
 
 namespace HyperToken.Actors;
 
-/// <summary>The parts of a peer's actor that each of its <see cref="Publisher"/>s needs: that of the network, and those of channels.</summary>
+/// <summary>The parts of a peer's actor that a <see cref="Publisher"/> needs, for the whole network or for a channel.</summary>
 internal sealed record PublisherSetup(
     string PeerName,
     IActorRef Actor,

@@ -6,7 +6,8 @@ using HyperToken.Overlay.Peer.Channels.Meeting;
 namespace HyperToken.Overlay.Peer.Channels;
 
 /// <summary>The parts of a peer that all its channels share.</summary>
-internal sealed class ChannelContext(PeerSettings settings, ulong incarnation, RandomSource random, PeerCounters counters, PeerScratch scratch)
+internal sealed class ChannelContext(
+    PeerSettings settings, ulong incarnation, RandomSource random, PeerCounters counters, PeerScratch scratch)
 {
     /// <summary>A peer holds thousands of channels, and a hostile member could fill each with streams.</summary>
     private const int MaxStreams = 16_384;
@@ -54,7 +55,7 @@ internal sealed class ChannelContext(PeerSettings settings, ulong incarnation, R
         return at;
     }
 
-    /// <summary>Begins a new <see cref="StreamId">stream</see>, because the other members may remember the numbers of an earlier join.</summary>
+    /// <summary>Begins a new <see cref="StreamId">stream</see>, because others may remember the numbers of an earlier join.</summary>
     public MessageFactory CreateMessageFactory(in PeerId self) =>
         new(self, RandomSource.Mix(RandomSource.Mix(incarnation) + ++_streams), Settings.Broadcast);
 }

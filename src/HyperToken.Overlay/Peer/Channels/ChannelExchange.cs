@@ -264,7 +264,8 @@ internal sealed class ChannelExchange : IPeerFeature
 
     private void OnRoutedFrame(EnvelopeBody message, Turn turn)
     {
-        if (_routed.Open(message, turn.Now) is var (from, frame) && _context.Authentication.Check(from, frame, turn.Now) is ChannelFrame known)
+        if (_routed.Open(message, turn.Now) is var (from, frame)
+            && _context.Authentication.Check(from, frame, turn.Now) is ChannelFrame known)
             OnFrame(from, known, LinkTrust.None, turn);
         else
             _context.Counters.Refused++;

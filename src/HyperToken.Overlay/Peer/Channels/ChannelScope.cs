@@ -83,7 +83,10 @@ internal sealed class ChannelScope
     public bool IsForwarding => Broadcasts.Router.OpenRegions > 0;
 
     public Instant NextDeadline => Instant.EarliestOf(
-        Broadcasts.NextDeadline, Role.NextDeadline, Membership.NextDeadline, OnTurnEnded is null ? Broadcasts.Outbox.PackDueAt : Instant.Never);
+        Broadcasts.NextDeadline,
+        Role.NextDeadline,
+        Membership.NextDeadline,
+        OnTurnEnded is null ? Broadcasts.Outbox.PackDueAt : Instant.Never);
 
     public bool HasNeighbour(PeerId id) => _neighbours.Table.Contains(id) || _links.Any(contact => contact.Id == id);
 
@@ -136,7 +139,11 @@ internal sealed class ChannelScope
         UseValidator(false);
     }
 
-    public void UseValidator(bool hasValidator) => (hasValidator ? Broadcasts.StartFilter() : Broadcasts.Filter)?.HasValidator = hasValidator;
+    public void UseValidator(bool hasValidator)
+    {
+        var filter = hasValidator ? Broadcasts.StartFilter() : Broadcasts.Filter;
+        filter?.HasValidator = hasValidator;
+    }
 
     /// <summary>Returns null if the frame's sender does not belong to the channel.</summary>
     public FrameVerdict? OnFrame(Contact from, Frame frame, LinkTrust trust, Turn turn)

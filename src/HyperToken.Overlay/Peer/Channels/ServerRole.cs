@@ -209,7 +209,8 @@ internal sealed class ServerRole : IChannelRole
 
         var table = Participants.Table;
         var key = _scope.Id.Key;
-        var isClosest = table.Closest(key, count: 1, skipSuspects: true) is not [var other] || key.CompareDistance(table.Self, other.Id) < 0;
+        var isClosest = table.Closest(key, count: 1, skipSuspects: true) is not [var other]
+            || key.CompareDistance(table.Self, other.Id) < 0;
         if (isClosest || _context.Random.Next(table.Count + 1) == 0)
             _visits.VisitOnce(turn.Now);
 

@@ -51,9 +51,11 @@ internal sealed class RequestExchange : IPeerFeature
 
     /// <summary>Sends a request, and returns its id. A <see cref="RequestCompleted"/> signal follows within the time-out.</summary>
     /// <exception cref="ArgumentException">The type or the payload is too long.</exception>
-    public MessageId Ask(in PeerId target, string type, ReadOnlyMemory<byte> payload, TimeSpan timeout, Turn turn, ChannelId? channel = null)
+    public MessageId Ask(
+        in PeerId target, string type, ReadOnlyMemory<byte> payload, TimeSpan timeout, Turn turn, ChannelId? channel = null)
     {
-        var header = new RequestHeader(RequestPart.Request, TimeoutMillis: (uint)Math.Ceiling(timeout.TotalMilliseconds)) { Channel = channel };
+        var timeoutMillis = (uint)Math.Ceiling(timeout.TotalMilliseconds);
+        var header = new RequestHeader(RequestPart.Request, TimeoutMillis: timeoutMillis) { Channel = channel };
         var request = _messages.Compose(type, payload, target, turn.Now) with { Request = header };
         var id = request.Id;
         if (_own.Count >= _settings.Calls.MaxWaiting + _settings.MaxRoutes)

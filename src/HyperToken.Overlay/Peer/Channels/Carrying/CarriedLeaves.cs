@@ -20,7 +20,8 @@ internal sealed class CarriedLeaves(ChannelSettings settings)
             return CarryOutcome.NotAttached;
         if (channels?.Contains(channel) == true)
             return null;
-        if ((channels?.Count ?? 0) >= settings.MaxCarriedPerLeaf || (ChannelCount >= settings.MaxCarried && !_leafCounts.ContainsKey(channel)))
+        if ((channels?.Count ?? 0) >= settings.MaxCarriedPerLeaf
+            || (ChannelCount >= settings.MaxCarried && !_leafCounts.ContainsKey(channel)))
             return CarryOutcome.Full;
 
         channels ??= [];

@@ -6,7 +6,7 @@ namespace HyperToken.Overlay.Peer.Channels.Meeting;
 
 /// <summary>
 /// The routing table of one channel. It holds <em>participants</em>: the servers that are members, or carry the channel for leaves. A
-/// peer enters it only by a frame of its own. Nobody is pinged: a participant is greeted again only when something suggests that it is gone.
+/// peer enters it only by a frame of its own. Nobody is pinged: a participant is greeted again only when it seems to be gone.
 /// </summary>
 internal sealed class Participants(PeerId self, ChannelContext context)
 {
@@ -46,7 +46,8 @@ internal sealed class Participants(PeerId self, ChannelContext context)
         var ignored = _ignoredUntil.Where(entry => now < entry.Value).Select(entry => entry.Key);
         var known = All.Concat(_greetings.Known).Select(contact => contact.Id).Concat(ignored)
             .Where(id => !ParticipantSample.IsSaturated(saturated, self, id));
-        return new ParticipantFilter([.. known.Select(id => ParticipantFilter.FingerprintOf(id)).Take(ParticipantFilter.MaxKnown)], saturated);
+        var fingerprints = known.Select(id => ParticipantFilter.FingerprintOf(id)).Take(ParticipantFilter.MaxKnown);
+        return new ParticipantFilter([.. fingerprints], saturated);
     }
 
     /// <summary>Greets those of some named participants that this peer needs.</summary>

@@ -20,7 +20,8 @@ internal static class ChannelsText
         + (channels.LargeMembers is { } members ? $"+{NumberText.Write(members)}" : "");
 
     public static bool IsAllowed(ChannelOptions channels) =>
-        Counts.Contains(channels.Count) && Members.Contains(channels.Members) && Members.Contains(channels.LargeMembers ?? channels.Members);
+        Counts.Contains(channels.Count) && Members.Contains(channels.Members)
+        && Members.Contains(channels.LargeMembers ?? channels.Members);
 
     private static ChannelOptions? ReadSmall(string text) =>
         text.Split('x') is [var count, var size] && Counts.ReadWhole(count) is { } channels && Members.ReadWhole(size) is { } members
