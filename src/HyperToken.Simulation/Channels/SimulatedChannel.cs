@@ -27,8 +27,8 @@ internal sealed class SimulatedChannel
         Publications.OfType<Publication>().Where(each => each.Origin != stay && stay.JoinedAt <= each.At);
 
     /// <summary>Whether a member could still get a broadcast from another one.</summary>
-    public bool IsHeld(Publication publication, Func<int, bool> isHonest) => Members.Any(member =>
-        member.Stay is { } stay && isHonest(member.Peer) && (stay == publication.Origin || stay.LatencyMicros[publication.Number] != 0));
+    public bool IsHeld(Publication publication, Func<Stay, bool> wouldPassOn) => Members.Any(member =>
+        member.Stay is { } stay && wouldPassOn(stay) && (stay == publication.Origin || stay.LatencyMicros[publication.Number] != 0));
 }
 
 /// <summary>A broadcast in a channel.</summary>
@@ -68,6 +68,8 @@ internal sealed class Stay(int peer, Instant beganAt, int broadcasts)
     public Instant JoinedAt { get; set; } = Instant.Never;
 
     public Instant FirstMessageAt { get; set; } = Instant.Never;
+
+    public bool HadHostileCarrier { get; set; }
 
     /// <summary>The time from publishing to delivery for each broadcast, or 0 if that has not arrived.</summary>
     public int[] LatencyMicros { get; } = new int[broadcasts];

@@ -74,8 +74,11 @@ internal sealed class SimulatedChannels
         }
     }
 
-    public void OnFrame(SimulatedPeer peer, Frame frame)
+    public void OnFrame(SimulatedPeer peer, int sender, Frame frame)
     {
+        if (frame is ChannelFrame { Content: CarryReplyFrame } reply && _world.Peers[sender].IsHostile)
+            _members[(peer.Index, reply.Channel)].Stay?.HadHostileCarrier = true;
+
         if (Unwrap(frame) is not { Payload: { } payload, Channel: var id })
             return;
 

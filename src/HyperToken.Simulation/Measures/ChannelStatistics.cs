@@ -44,7 +44,7 @@ internal static class ChannelStatistics
         from member in HonestMembers(world, channels)
         from owed in member.Channel.OwedTo(member.Stay!)
         where member.Stay!.LatencyMicros[owed.Number] == 0 && !world.IsKeptFrom(member.Peer, owed.Origin.Peer, owed.At, world.Loop.Now)
-            && member.Channel.IsHeld(owed, peer => !world.Peers[peer].IsHostile)
+            && member.Channel.IsHeld(owed, holder => !world.Peers[holder.Peer].IsHostile)
         select (member, owed);
 
     private static IEnumerable<SimulatedMember> HonestMembers(SimulationWorld world, IEnumerable<SimulatedChannel> channels) =>

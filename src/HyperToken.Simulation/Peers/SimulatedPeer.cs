@@ -454,7 +454,7 @@ internal sealed class SimulatedPeer : IPeerOutput
         var from = _world.SenderOf(item);
         _lastSender = (from, item.Sender);
         _worker.Traffic.CountReceived(frame);
-        _world.Channels?.OnFrame(this, frame);
+        _world.Channels?.OnFrame(this, item.Sender, frame);
         _network.OnFrame(from, item);
         if (_world.Validation is { } validation && _peer!.Peer.Neighbours.Role?.Primary?.Id == from.Id)
             validation.OnPrimary(Index, item.Sender);

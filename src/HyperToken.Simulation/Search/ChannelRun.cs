@@ -61,7 +61,9 @@ internal sealed class ChannelRun(ulong seed, CancellationToken stop)
 
     private static void CheckMessages(SimulationWorld world, Findings findings)
     {
-        var misses = ChannelStatistics.UnexplainedMisses(world, world.Channels!.All).ToArray();
+        var misses = ChannelStatistics.UnexplainedMisses(world, world.Channels!.All)
+            .Where(miss => HasHonestWay(miss.Member.Stay!) && miss.Member.Channel.IsHeld(miss.Broadcast, HasHonestWay))
+            .ToArray();
         var peers = Findings.DescribePeers(misses.Select(miss => world.Peers[miss.Member.Peer]).Distinct());
         findings.Require(misses is [], "a channel's members have every message in the end", $"{misses.Length} missed, by peers {peers}");
         foreach (var traffic in (ChannelTraffic[])[world.Channels.TrafficOf(isLarge: false), world.Channels.TrafficOf(isLarge: true)])
@@ -72,6 +74,9 @@ internal sealed class ChannelRun(ulong seed, CancellationToken stop)
                 "a channel delivers only its own messages, and only to members",
                 $"{traffic.DeliveredWrongly} deliveries");
         }
+
+        // A leaf has one carrier at a time, and has to trust it.
+        bool HasHonestWay(Stay stay) => !stay.HadHostileCarrier && !world.Peers[stay.Peer].IsHostile;
     }
 
     private static void CheckMembers(SimulationWorld world, Findings findings)
@@ -129,6 +134,7 @@ internal sealed class ChannelRun(ulong seed, CancellationToken stop)
                 LargeMembers = random.Chance(50) ? random.Between(peers / 2, peers) : null,
             },
             Nat = random.Chance(70) ? random.Between(10, 80) / 100.0 : 0,
+            BlockedPairs = topology == Topology.Kademlia && random.Chance(30) ? random.Between(2, 15) / 100.0 : 0,
             Crash = hasCrashes ? random.Between(5, 33) / 100.0 : 0,
             CrashWindow = new TimeWindow(TimeSpan.Zero, hasCrashes ? FaultTime * random.Next(100) / 100 : TimeSpan.Zero),
             Churn = random.Chance(40) ? new ChurnOptions(random.Seconds(40, 240), random.Seconds(0, 15)) : null,

@@ -15,6 +15,7 @@ public sealed class EveryOptionTests
         "--peers 40 --plan epidemic --fan-out 4 --ttl 5 --publishers 2 --rate 50 --seed 7 --threads 2",
         "--peers 20 --size 1000 --large 50000@2 --max-whole 16384 --bandwidth 1000000 --max-bandwidth 2000000 --broadcasts 2",
         "--peers 20 --publishers 1 --light 3@10 --broadcasts 5",
+        "--peers 20 --channels 3x4+10 --partition 0.5@0+30s --join-apart --broadcasts 2",
         "--peers 20 --junk 2@10 --validators 0.5 --broadcasts 5",
         "--peers 40 --latency lognormal:40,0.5 --latency-model frame --processing 1000 --lookups 20",
         "--peers 40 --latency regions --dial-cost --max-links 16 --slow 0.2@5 --lookups 20 --broadcasts 3",

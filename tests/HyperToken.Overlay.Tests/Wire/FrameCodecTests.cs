@@ -108,6 +108,8 @@ public sealed class FrameCodecTests
                 Assert.True(session.Packet.CalculateSize() < bytes.Length - 2);
             else if (frame is DialBackResultFrame result)
                 Assert.Equal(DialBackOutcome.Declined, result.Outcome);
+            else if (frame is { Kind: > FrameKind.Channel })
+                Assert.NotEqual(FrameComparison.Describe(GoldenFrames.All[kind].Frame), FrameComparison.Describe(frame));
             else if (frame is not null)
                 Assert.False(EnvelopeOf(frame).TryOpen(out _));
         }

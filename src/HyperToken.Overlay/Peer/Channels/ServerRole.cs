@@ -156,7 +156,7 @@ internal sealed class ServerRole : IChannelRole
         if (_visits.TakeDue(turn.Now) is { } purpose)
         {
             var visit = new VisitFrame([_context.Self()], purpose, KeptParticipants.Lifetime, Participants.Filter(turn.Now));
-            _context.Rendezvous.Visit(_scope.Id, visit, _scope.Network);
+            _context.Rendezvous.Route(_scope.Id, visit, _visits.NextPaths(isAlone: Participants.Table.Count == 0), _scope.Network);
         }
 
         Participants.Advance(turn);

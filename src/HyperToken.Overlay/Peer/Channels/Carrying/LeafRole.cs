@@ -7,7 +7,7 @@ namespace HyperToken.Overlay.Peer.Channels.Carrying;
 
 /// <summary>
 /// A leaf in a channel. One of its supernodes is the <em>carrier</em>, which takes its place among the participants: the primary, unless
-/// that refuses. The leaf's heartbeats watch the carrier for all channels at once.
+/// that refuses or has withheld messages. The leaf's heartbeats watch the carrier for all channels at once.
 /// </summary>
 internal sealed class LeafRole : IChannelRole
 {
@@ -68,7 +68,11 @@ internal sealed class LeafRole : IChannelRole
             case RolePublished:
                 Choose(turn);
                 break;
-            case ContactSuspected or ContactDistrusted:
+            case ContactDistrusted:
+                _scope.Network.Signal(signal);
+                Choose(turn);
+                break;
+            case ContactSuspected:
                 _scope.Network.Signal(signal);
                 break;
         }
@@ -112,7 +116,9 @@ internal sealed class LeafRole : IChannelRole
     private void Choose(Turn turn)
     {
         _full.IntersectWith(Supernodes.Select(supernode => supernode.Id));
-        var best = Supernodes.FirstOrDefault(each => !_full.Contains(each.Id) && !ChannelLinks.LacksChannels(each, turn.Neighbours));
+        var scores = _scope.Broadcasts.Router.Scores;
+        var best = Supernodes.Where(each => !_full.Contains(each.Id) && !ChannelLinks.LacksChannels(each, turn.Neighbours))
+            .MinBy(each => scores.IsDistrusted(each.Id, turn.Now));
         if (best is not null && best.Id == _next?.Id)
             return;
 
@@ -195,6 +201,8 @@ internal sealed class LeafRole : IChannelRole
         if (_next?.Id == Carrier!.Id)
             _next = null;
 
+        // This leaf may attach again before the carrier has noticed that it was gone.
+        SayGoodbye(Carrier, turn);
         Carrier = null;
         _scope.UseRole(RoleSnapshot.Unattached, turn);
         Choose(turn);

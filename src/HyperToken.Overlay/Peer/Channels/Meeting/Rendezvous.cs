@@ -18,7 +18,7 @@ internal sealed class Rendezvous(
     public const int Keepers = 5;
 
     /// <summary>A hop is chosen among this many, so that a repeated visit gets around a dead or hostile peer.</summary>
-    private const int HopChoices = 3;
+    public const int HopChoices = 3;
 
     /// <summary>Other keepers hand over the rest, and participants renew their records.</summary>
     private const int MaxHandOvers = 256;
@@ -35,8 +35,21 @@ internal sealed class Rendezvous(
 
     public static bool Handles(Frame frame) => frame is VisitFrame or VisitReplyFrame;
 
-    /// <summary>Begins a visit of this peer. <see cref="ParticipantsNamed"/> signals bring the replies.</summary>
-    public void Visit(ChannelId channel, VisitFrame visit, Turn turn) => Route(channel, visit, from: null, turn);
+    /// <summary>Begins a visit or passes it on. <see cref="ParticipantsNamed"/> signals bring its origin the replies.</summary>
+    public void Route(ChannelId channel, VisitFrame visit, VisitPaths paths, Turn turn)
+    {
+        var key = channel.Key;
+        Contact[] closest = [.. ClosestTo(key, int.MaxValue, turn)];
+        var closer = Array.FindAll(closest, contact => key.CompareDistance(contact.Id, self) < 0);
+        if (closer.Length < Keepers)
+        {
+            Keep(channel, visit, others: visit.IsCopy ? [] : closest[..Math.Min(Keepers - 1, closest.Length)], turn);
+            return;
+        }
+
+        foreach (var hop in ChooseHops(closer, paths, turn))
+            links.Send(hop, channel, visit, turn);
+    }
 
     public void OnFrame(Contact from, ChannelId channel, Frame frame, Turn turn)
     {
@@ -45,7 +58,7 @@ internal sealed class Rendezvous(
         else if (frame is VisitReplyFrame reply)
             SendBack(channel, reply, turn);
         else if (frame is VisitFrame { Participants.Count: > 0, Path.Count: < VisitFrame.MaxHops } visit)
-            Route(channel, visit with { Path = [.. visit.Path, from.Id] }, from, turn);
+            OnVisit(channel, visit with { Path = [.. visit.Path, from.Id] }, turn);
     }
 
     /// <summary>Sends a server that is new, or may have restarted, the participants that it should keep.</summary>
@@ -76,30 +89,22 @@ internal sealed class Rendezvous(
             .Where(contact => !ChannelLinks.LacksChannels(contact, turn.Neighbours))
             .Take(count);
 
-    /// <summary>The visit's path ends with its sender here, and is empty at its origin.</summary>
-    private void Route(ChannelId channel, VisitFrame visit, Contact? from, Turn turn)
+    /// <summary>The visit's path ends with its sender here.</summary>
+    private void OnVisit(ChannelId channel, VisitFrame visit, Turn turn)
     {
         // A popular channel must not overload its keepers. The participant that is closest to them still gets through.
-        if (from is not null && visit is { IsCopy: false, Purpose: not VisitPurpose.HandOver } && crowdOf(channel) is { } crowd)
-        {
+        if (visit is { IsCopy: false, Purpose: not VisitPurpose.HandOver } && crowdOf(channel) is { } crowd)
             Reply(channel, visit, ParticipantSample.Choose(crowd, visit.Participants[0].Id, visit.Filter, random), further: 0, turn);
-            return;
-        }
-
-        var key = channel.Key;
-        Contact[] closest = [.. ClosestTo(key, int.MaxValue, turn)];
-        var closer = Array.FindAll(closest, contact => key.CompareDistance(contact.Id, self) < 0);
-        if (closer.Length < Keepers)
-            Keep(channel, visit, others: visit.IsCopy ? [] : closest[..Math.Min(Keepers - 1, closest.Length)], turn);
         else
-            links.Send(ChooseHop(closer, turn), channel, visit, turn);
+            Route(channel, visit, new VisitPaths(First: random.Next(HopChoices), Count: 1), turn);
     }
 
-    private Contact ChooseHop(Contact[] closer, Turn turn)
+    /// <summary>Prefers open links.</summary>
+    private static IEnumerable<Contact> ChooseHops(Contact[] closer, VisitPaths paths, Turn turn)
     {
-        var linked = Array.FindAll(closer, contact => turn.Neighbours.HasLink(contact.Id));
-        var choices = linked is [] ? closer : linked;
-        return choices[random.Next(Math.Min(HopChoices, choices.Length))];
+        Contact[] linked = [.. closer.Where(contact => turn.Neighbours.HasLink(contact.Id)).Take(HopChoices)];
+        var choices = linked.Length >= paths.Count ? linked : [.. linked.Union(closer).Take(HopChoices)];
+        return Enumerable.Range(paths.First, paths.Count).Select(number => choices[number % choices.Length]);
     }
 
     private void Keep(ChannelId channel, VisitFrame visit, Contact[] others, Turn turn)
@@ -129,3 +134,8 @@ internal sealed class Rendezvous(
             counters.ChannelFramesDropped++;
     }
 }
+
+/// <summary>Chooses the next hops of a visit among the peers that lead to the keepers.</summary>
+/// <param name="First">Any number. Consecutive ones choose different peers.</param>
+/// <param name="Count">The number of hops, at most <see cref="Rendezvous.HopChoices"/>.</param>
+internal readonly record struct VisitPaths(int First, int Count);

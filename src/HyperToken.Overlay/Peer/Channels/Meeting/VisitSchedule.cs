@@ -22,6 +22,7 @@ internal sealed class VisitSchedule(ChannelContext context, Instant began)
     private bool _isReserved;
     private int _unanswered;
     private int _repliesDue;
+    private int _nextPath = context.Random.Next(Rendezvous.HopChoices);
 
     public Instant NextDeadline { get; private set; } = began;
 
@@ -30,6 +31,16 @@ internal sealed class VisitSchedule(ChannelContext context, Instant began)
 
     /// <summary>Whether all keepers have replied to the join.</summary>
     public bool HaveAllReplied => FirstReplyAt != Instant.Never && _repliesDue <= 0;
+
+    /// <summary>
+    /// Returns the paths of the next visit. A hostile peer on one may hide the others, so the visits take them in turn. A participant that
+    /// has found nobody takes all at once, until its visits have become rare.
+    /// </summary>
+    public VisitPaths NextPaths(bool isAlone)
+    {
+        var takesAll = isAlone && FirstReplyAt != Instant.Never && _pause < RenewalInterval;
+        return new VisitPaths(_nextPath++, takesAll ? Rendezvous.HopChoices : 1);
+    }
 
     /// <summary>Returns the purpose of the visit that has to begin now, or null.</summary>
     public VisitPurpose? TakeDue(Instant now)
