@@ -54,6 +54,7 @@
     - href: reference/serialization.md
     - href: reference/backplane-guarantees.md
     - href: reference/peer.md
+    - href: reference/channels.md
     - href: reference/browser-client.md
     - href: reference/commands.md
     - href: reference/command-line.md
@@ -72,6 +73,7 @@
     - href: explanation/architecture.md
     - href: explanation/kademlia.md
     - href: explanation/broadcast.md
+    - href: explanation/channels.md
     - href: explanation/congestion.md
     - href: explanation/supernodes.md
     - href: explanation/nat.md
