@@ -28,7 +28,7 @@ public sealed class DirectLinkTests
         await using var second = await ClusterNode.StartAsync(first, config: config);
 
         Assert.ThrowsAny<SocketException>(() => new TcpClient("127.0.0.1", port).Dispose());
-        await UntilCarriersAsync("akkaRemote tls", first, second);
+        await UntilMediaAsync("akkaRemote tls", first, second);
         Assert.Single(first.Log.Warnings, warning => warning.Contains("cluster-port is ignored", StringComparison.Ordinal));
     }
 
@@ -42,7 +42,7 @@ public sealed class DirectLinkTests
             async () =>
             {
                 await second.PublishAsync($"{++published}");
-                return await CarriersAsync(first, second) is ["tcp tls", "tcp tls"];
+                return await MediaAsync(first, second) is ["tcp tls", "tcp tls"];
             },
             "both sides use the direct link");
 
@@ -62,7 +62,7 @@ public sealed class DirectLinkTests
         await using var first = await ClusterNode.StartAsync(config: $"{Port} = {port}");
         await using var second = await ClusterNode.StartAsync(
             first, config: $"{AnyPort}\nakka.cluster.run-coordinated-shutdown-when-down = off");
-        await UntilCarriersAsync("tcp tls", first, second);
+        await UntilMediaAsync("tcp tls", first, second);
         using var keys = KeyPair.Generate();
         var stranger = await first.System.HyperToken().StartPeerAsync(new PeerOptions { Keys = keys });
         var address = $"127.0.0.1:{port}";
@@ -73,7 +73,7 @@ public sealed class DirectLinkTests
         // The removed node goes on running, and has no reason to close the link itself.
         await SetAkkaRemoteAsync(DropAll, first, second);
         Cluster.Get(first.System).Down(second.Address);
-        await Poll.UntilAsync(async () => await CarriersAsync(first) is [], "the link has closed");
+        await Poll.UntilAsync(async () => await MediaAsync(first) is [], "the link has closed");
         await Assert.ThrowsAsync<DialException>(() => second.Peer.Peer.IntroduceAsync(address));
     }
 
@@ -108,7 +108,7 @@ public sealed class DirectLinkTests
         }
 
         await second.Log.WaitForTextAsync($"Akka.Remote carries the link to {first.Address}");
-        await UntilCarriersAsync("akkaRemote tls", first, second);
+        await UntilMediaAsync("akkaRemote tls", first, second);
     }
 
     [Fact]
@@ -118,7 +118,7 @@ public sealed class DirectLinkTests
         await using var node = await ClusterNode.StartAsync();
         var direct = new DirectLinks(node.System);
         await direct.StartAsync(node.Peer.Peer, port: 0);
-        RemoteChannel[] links = [new(node.Address, bufferBytes: 1024), new(node.Address, bufferBytes: 1024)];
+        RemoteByteStream[] links = [new(node.Address, bufferBytes: 1024), new(node.Address, bufferBytes: 1024)];
         var moves = Array.ConvertAll(links, link =>
         {
             link.OnHelloReceived();
@@ -138,7 +138,7 @@ public sealed class DirectLinkTests
         await using var first = await ClusterNode.StartAsync();
         await using var second = await ClusterNode.StartAsync(first);
 
-        await UntilCarriersAsync("akkaRemote tls", first, second);
+        await UntilMediaAsync("akkaRemote tls", first, second);
         await second.PublishAsync("hello");
         await Poll.UntilAsync(() => first.Received.Contains("hello"), "the object has arrived");
     }
@@ -153,12 +153,12 @@ public sealed class DirectLinkTests
         }
     }
 
-    private static Task UntilCarriersAsync(string carrier, params ClusterNode[] nodes) =>
+    private static Task UntilMediaAsync(string medium, params ClusterNode[] nodes) =>
         Poll.UntilAsync(
-            async () => (await CarriersAsync(nodes)).SequenceEqual(nodes.Select(_ => carrier)), $"each node has one link: {carrier}");
+            async () => (await MediaAsync(nodes)).SequenceEqual(nodes.Select(_ => medium)), $"each node has one link: {medium}");
 
     /// <summary>Leaves out the version of TLS, which depends on the system.</summary>
-    private static async Task<string[]> CarriersAsync(params ClusterNode[] nodes) =>
+    private static async Task<string[]> MediaAsync(params ClusterNode[] nodes) =>
     [
         .. (await Task.WhenAll(nodes.Select(node => new PeerInspector(node.Peer.Peer).LinksAsync())))
             .SelectMany(view => view.Links).Select(link => $"{link.Transport} {link.Encryption!.Split("1.")[0]}"),

@@ -142,11 +142,11 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
         await leaf.JoinedAsync();
         await GreetAsync();
         await AllSayAsync(count: 50);
-        Assert.Equal(["webSocket tls1.3"], await CarriersAsync(leaf));
+        Assert.Equal(["webSocket tls1.3"], await MediaAsync(leaf));
 
         // On a busy machine, TLS on TCP can time out, and the peers then encrypt inside a WebSocket.
         Assert.Equal(
-            Enumerable.Repeat("tcp tls1.3", 4), (await CarriersAsync(first)).Select(each => each.Replace("webSocket tls", "tcp tls")));
+            Enumerable.Repeat("tcp tls1.3", 4), (await MediaAsync(first)).Select(each => each.Replace("webSocket tls", "tcp tls")));
 
         goingBack.Dispose();
         _peers.Remove(goingBack);
@@ -195,7 +195,7 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
 
         await AssertNoneRefusedOrHeardAgainAsync(first, second, released);
         await Poll.UntilAsync(
-            async () => await CarriersAsync(second) is ["akkaRemote tls1.3", "tcp tls1.3"], () => "today's members do not link directly");
+            async () => await MediaAsync(second) is ["akkaRemote tls1.3", "tcp tls1.3"], () => "today's members do not link directly");
 
         string[] Member(int number) => MemberAt(port + number, seedPort: port);
     }
@@ -307,7 +307,7 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
     private async Task<IReadOnlyList<LinkView>> LinksAsync(NodeProcess peer) =>
         JsonSerializer.Deserialize<LinksView>(await InspectAsync(peer, "admin/links"), JsonSerializerOptions.Web)!.Links;
 
-    private async Task<string[]> CarriersAsync(NodeProcess peer) =>
+    private async Task<string[]> MediaAsync(NodeProcess peer) =>
         [.. (await LinksAsync(peer)).Select(link => $"{link.Transport} {link.Encryption}").Order(StringComparer.Ordinal)];
 
     private async Task<long> CounterAsync(NodeProcess peer, string name)

@@ -73,7 +73,7 @@ internal sealed class DirectLinks(ActorSystem system)
     }
 
     /// <summary>Admits the key that a node has proven on an incoming link, and sends that node the port.</summary>
-    public async Task InviteAsync(RemoteChannel remote, PeerId key)
+    public async Task InviteAsync(RemoteByteStream remote, PeerId key)
     {
         // The Akka.Remote link must be up on this side first, or it would later replace the direct link.
         await remote.HelloReceived.WaitAsync(remote.Ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -87,7 +87,7 @@ internal sealed class DirectLinks(ActorSystem system)
     }
 
     /// <summary>Migrates a link that this node has dialled. Retries with back-off while the link is open.</summary>
-    public async Task MigrateAsync(RemoteChannel remote, PeerId key)
+    public async Task MigrateAsync(RemoteByteStream remote, PeerId key)
     {
         try
         {
@@ -134,11 +134,11 @@ internal sealed class DirectLinks(ActorSystem system)
         // If the node restarted before its removal, the forgotten key belongs to the new process. Aborting its Akka.Remote link makes it
         // reconnect, which admits the key again.
         node.Invited?.Link.Abort();
-        node.Channels.ForEach(channel => channel.Abort());
+        node.Channels.ForEach(stream => stream.Abort());
     }
 
     /// <summary>Dials a node's port and moves the link there. Returns the reason for a failure, or null on success.</summary>
-    private async Task<string?> DialAsync(RemoteChannel remote, int port, PeerId key)
+    private async Task<string?> DialAsync(RemoteByteStream remote, int port, PeerId key)
     {
         var timeout = _peer.Settings.Link.HandshakeTimeout;
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(remote.Ended);
@@ -147,16 +147,16 @@ internal sealed class DirectLinks(ActorSystem system)
             var connection = await new TcpDialler(timeout)
                 .OpenAsync(new DnsEndPoint(remote.Node.Host!.Trim('[', ']'), port), deadline)
                 .ConfigureAwait(false);
-            var channel = await _peer.Connections.Authentication.Tls
+            var stream = await _peer.Connections.Authentication.Tls
                 .OpenAsync(new BufferedConnection(connection), remote.RemoteName, isDialler: true, deadline.Token).ConfigureAwait(false);
 
             // The handshake fails unless the other side has the member's key. It must not refuse the member as a stranger.
-            channel.IsClusterMember = true;
-            await _peer.Connections.Authentication.RunAsync(channel, isDialler: true, key, deadline.Token).ConfigureAwait(false);
-            if (!RegisterOrClose(channel, remote.Node))
+            stream.IsClusterMember = true;
+            await _peer.Connections.Authentication.RunAsync(stream, isDialler: true, key, deadline.Token).ConfigureAwait(false);
+            if (!RegisterOrClose(stream, remote.Node))
                 return "it is no longer a member.";
 
-            _peer.Connections.MoveLink(channel, key);
+            _peer.Connections.MoveLink(stream, key);
             return null;
         }
         catch (OperationCanceledException) when (!remote.Ended.IsCancellationRequested)
@@ -174,42 +174,42 @@ internal sealed class DirectLinks(ActorSystem system)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(_peer.Stopped);
         deadline.CancelAfter(_peer.Settings.Link.HandshakeTimeout);
-        var channel = await _peer.Connections.AcceptTlsAsync(new BufferedConnection(connection), remoteName, deadline.Token)
+        var stream = await _peer.Connections.AcceptTlsAsync(new BufferedConnection(connection), remoteName, deadline.Token)
             .ConfigureAwait(false);
-        if (channel is null)
+        if (stream is null)
             return;
 
-        if (RegisterOrClose(channel, address: null))
-            await _peer.Connections.AcceptAsync(channel, deadline.Token).ConfigureAwait(false);
+        if (RegisterOrClose(stream, address: null))
+            await _peer.Connections.AcceptAsync(stream, deadline.Token).ConfigureAwait(false);
         else
             _log.Debug(
                 "{Remote} is refused at the port for direct links: no member has announced its key {Peer}",
                 remoteName,
-                channel.Remote.ShortId);
+                stream.Remote.ShortId);
     }
 
-    /// <summary>Registers a channel if it belongs to a member, and closes it otherwise. Returns whether it was registered.</summary>
-    /// <param name="channel">The channel.</param>
-    /// <param name="address">The node that was dialled, or null to find the node that has announced the channel's key.</param>
-    private bool RegisterOrClose(TlsChannel channel, Address? address)
+    /// <summary>Registers a stream if it belongs to a member, and closes it otherwise. Returns whether it was registered.</summary>
+    /// <param name="stream">The stream.</param>
+    /// <param name="address">The node that was dialled, or null to find the node that has announced the stream's key.</param>
+    private bool RegisterOrClose(TlsByteStream stream, Address? address)
     {
         lock (_lock)
         {
             var candidates = address is null
-                ? _nodes.Where(node => node.Value.Invited?.Key == channel.Remote).Select(node => node.Key)
+                ? _nodes.Where(node => node.Value.Invited?.Key == stream.Remote).Select(node => node.Key)
                 : [address];
             if (candidates.FirstOrDefault(each => MemberAddress.IsMember(system, each)) is { } member)
             {
                 var node = GetOrAddNode(member);
                 node.Channels.RemoveAll(each => each.Ended.IsCompleted);
-                node.Channels.Add(channel);
-                channel.IsClusterMember = true;
+                node.Channels.Add(stream);
+                stream.IsClusterMember = true;
                 node.IsFallbackLogged = false;
                 return true;
             }
         }
 
-        channel.Close(LinkCloseReason.Gone);
+        stream.Close(LinkCloseReason.Gone);
         return false;
     }
 
@@ -239,9 +239,9 @@ internal sealed class DirectLinks(ActorSystem system)
     private sealed class Node
     {
         /// <summary>The key that the node last proved over Akka.Remote, and the link on which it did.</summary>
-        public (PeerId Key, RemoteChannel Link)? Invited { get; set; }
+        public (PeerId Key, RemoteByteStream Link)? Invited { get; set; }
 
-        public List<TlsChannel> Channels { get; } = [];
+        public List<TlsByteStream> Channels { get; } = [];
 
         /// <summary>Whether it has been logged that the node's link stays on Akka.Remote.</summary>
         public bool IsFallbackLogged { get; set; }

@@ -3,7 +3,7 @@ using HyperToken.Configuration;
 using HyperToken.Overlay.Identity;
 using HyperToken.Stopping;
 using HyperToken.Transport;
-using HyperToken.Transport.Channels;
+using HyperToken.Transport.ByteStreams;
 
 namespace HyperToken.Clustering.Links;
 
@@ -22,7 +22,7 @@ internal sealed class RemoteDialler(
     /// <remarks>Declines a non-member whose address also has a WebSocket URL, so that another dialler uses that URL.</remarks>
     public bool CanDial(string address) => MemberAddress.NodeIn(address) is { } node && (IsMember(node) || address == node.ToString());
 
-    public async Task<(IByteChannel Channel, PeerId Remote)> DialAsync(string address, PeerId? expected, CancellationToken stop)
+    public async Task<(IByteStream Stream, PeerId Remote)> DialAsync(string address, PeerId? expected, CancellationToken stop)
     {
         // Dial members only. Otherwise an attacker could make this node connect to any address over Akka.Remote.
         var node = MemberAddress.NodeIn(address)!;
@@ -36,9 +36,9 @@ internal sealed class RemoteDialler(
         try
         {
             var remote = await OpenAsync(node, deadline.Token).ConfigureAwait(false);
-            var (channel, id) = await authentication.RunAsync(remote, isDialler: true, expected, deadline.Token).ConfigureAwait(false);
+            var (stream, id) = await authentication.RunAsync(remote, isDialler: true, expected, deadline.Token).ConfigureAwait(false);
             _ = direct?.MigrateAsync(remote, id);
-            return (channel, id);
+            return (stream, id);
         }
         catch (OperationCanceledException timedOut)
         {
@@ -47,22 +47,23 @@ internal sealed class RemoteDialler(
         }
     }
 
-    private async Task<RemoteChannel> OpenAsync(Address node, CancellationToken deadline)
+    private async Task<RemoteByteStream> OpenAsync(Address node, CancellationToken deadline)
     {
         var listener = await FindListenerAsync(node).WaitAsync(deadline).ConfigureAwait(false)
             ?? throw new DialException($"No HyperToken peer runs on {node} yet.") { IsMemberWithoutPeer = true };
-        var channel = new RemoteChannel(node, settings.PipeBytes);
+        var stream = new RemoteByteStream(node, settings.PipeBytes);
         try
         {
             // The null argument is openRequest, which only an incoming link has.
             system.SystemActorOf(
-                Props.Create<RemoteChannelActor>(channel, listener, null, direct is not null, settings.KeepAlive).WithDeploy(Deploy.Local));
-            await channel.Opened.WaitAsync(deadline).ConfigureAwait(false);
-            return channel;
+                Props.Create<RemoteByteStreamActor>(
+                    stream, listener, null, direct is not null, settings.KeepAlive).WithDeploy(Deploy.Local));
+            await stream.Opened.WaitAsync(deadline).ConfigureAwait(false);
+            return stream;
         }
         catch
         {
-            channel.Close(LinkCloseReason.Gone);
+            stream.Close(LinkCloseReason.Gone);
             throw;
         }
     }

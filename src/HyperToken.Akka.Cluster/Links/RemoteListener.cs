@@ -50,13 +50,13 @@ internal sealed class RemoteListener : UntypedActor
         {
             case OpenLink open:
                 var link = _peer.Settings.Link;
-                var channel = new RemoteChannel(Sender.Path.Address, link.PipeBytes);
+                var stream = new RemoteByteStream(Sender.Path.Address, link.PipeBytes);
                 var linksDirectly = open.LinksDirectly && _direct?.Port is not null;
                 Context.ActorOf(
-                    Props.Create<RemoteChannelActor>(channel, Sender, open, linksDirectly, link.KeepAlive).WithDeploy(Deploy.Local));
-                _ = AcceptAsync(channel, linksDirectly);
+                    Props.Create<RemoteByteStreamActor>(stream, Sender, open, linksDirectly, link.KeepAlive).WithDeploy(Deploy.Local));
+                _ = AcceptAsync(stream, linksDirectly);
                 if (!open.LinksDirectly)
-                    _direct?.LogNoDirectPort(channel.Node);
+                    _direct?.LogNoDirectPort(stream.Node);
                 break;
             case ClusterEvent.MemberRemoved removed:
                 var grace = removed.HasExited() ? StopPhase.MaxStopTime(_peer.Settings) : TimeSpan.Zero;
@@ -74,11 +74,11 @@ internal sealed class RemoteListener : UntypedActor
         }
     }
 
-    private async Task AcceptAsync(RemoteChannel channel, bool linksDirectly)
+    private async Task AcceptAsync(RemoteByteStream stream, bool linksDirectly)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(_peer.Stopped);
         timeout.CancelAfter(_peer.Settings.Link.HandshakeTimeout);
-        if (await _peer.Connections.AcceptAsync(channel, timeout.Token).ConfigureAwait(false) is (_, var remote) && linksDirectly)
-            await _direct!.InviteAsync(channel, remote).ConfigureAwait(false);
+        if (await _peer.Connections.AcceptAsync(stream, timeout.Token).ConfigureAwait(false) is (_, var remote) && linksDirectly)
+            await _direct!.InviteAsync(stream, remote).ConfigureAwait(false);
     }
 }

@@ -4,7 +4,7 @@ namespace HyperToken.Clustering.Links;
 
 /// <summary>Limits the data in flight on a link over Akka.Remote, because Akka.Remote's heartbeats queue behind that data.</summary>
 /// <param name="SegmentBytes">The maximum size of a <see cref="Segment"/>, the piece of the byte stream in one message.</param>
-/// <param name="WindowBytes">The maximum number of unacknowledged bytes, unless the channel's buffer is larger.</param>
+/// <param name="WindowBytes">The maximum number of unacknowledged bytes, unless the stream's buffer is larger.</param>
 /// <param name="AckAfterBytes">
 /// The number of bytes read after which the receiver sends an acknowledgement, which costs a message. This value plus one segment must
 /// not exceed half of the window, because a blocked sender resumes only when half of the window is free.

@@ -274,7 +274,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
                 _channels.SendAtOnce();
                 _children.Transport.Forward(message);
                 break;
-            case TransportActor.InboundChannel or TransportActor.MoveLink or TransportActor.Introduce or TransportActor.Revoke:
+            case TransportActor.InboundStream or TransportActor.MoveLink or TransportActor.Introduce or TransportActor.Revoke:
                 _children.Transport.Forward(message);
                 break;
             case Tick:

@@ -3,7 +3,7 @@ using HyperToken.Configuration;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Handshake;
 using HyperToken.Overlay.Identity;
-using HyperToken.Transport.Channels;
+using HyperToken.Transport.ByteStreams;
 
 namespace HyperToken.Transport;
 
@@ -21,7 +21,7 @@ internal sealed class Admission(HyperTokenSettings settings)
 
     private static readonly TimeSpan RecentMismatchWindow = TimeSpan.FromMinutes(1);
 
-    private readonly ConditionalWeakTable<IByteChannel, Credentials> _admitted = [];
+    private readonly ConditionalWeakTable<IByteStream, Credentials> _admitted = [];
     private readonly bool _isOpen = settings.IsOpen;
     private volatile HyperTokenSettings _rules = settings;
     private volatile Mismatch? _lastMismatch;
@@ -69,15 +69,15 @@ internal sealed class Admission(HyperTokenSettings settings)
     }
 
     /// <summary>Records a successful handshake. Returns false if the rules have changed during the handshake and now reject it.</summary>
-    public bool TryAdmit(IByteChannel channel, LinkHandshake handshake)
+    public bool TryAdmit(IByteStream stream, LinkHandshake handshake)
     {
-        var credentials = new Credentials(handshake.Remote, handshake.ProvenSecretFingerprint, handshake.RemoteNames, channel.Trust);
-        _admitted.AddOrUpdate(channel, credentials);
+        var credentials = new Credentials(handshake.Remote, handshake.ProvenSecretFingerprint, handshake.RemoteNames, stream.Trust);
+        _admitted.AddOrUpdate(stream, credentials);
         return Accepts(credentials);
     }
 
     /// <summary>Whether the current rules reject a connection that was admitted earlier.</summary>
-    public bool IsRevoked(IByteChannel channel) => _admitted.TryGetValue(channel, out var credentials) && !Accepts(credentials);
+    public bool IsRevoked(IByteStream stream) => _admitted.TryGetValue(stream, out var credentials) && !Accepts(credentials);
 
     public void OnSecretMismatch(string remoteName)
     {
@@ -88,20 +88,20 @@ internal sealed class Admission(HyperTokenSettings settings)
     public void OnNameMismatch() => Interlocked.Increment(ref _nameMismatches);
 
     /// <summary>Applies new names, secrets and allowed peers. Returns the connections that the new rules reject.</summary>
-    public IByteChannel[] Reload(HyperTokenSettings rules)
+    public IByteStream[] Reload(HyperTokenSettings rules)
     {
         _rules = rules;
         return Rejected();
     }
 
     /// <summary>Refuses strangers from now on, whoever dials, unless the peer is open. Returns their connections.</summary>
-    public IByteChannel[] RefuseStrangers()
+    public IByteStream[] RefuseStrangers()
     {
         _refusesStrangers = true;
         return Rejected();
     }
 
-    private IByteChannel[] Rejected() => [.. _admitted.Where(each => !Accepts(each.Value)).Select(each => each.Key)];
+    private IByteStream[] Rejected() => [.. _admitted.Where(each => !Accepts(each.Value)).Select(each => each.Key)];
 
     private bool Accepts(Credentials credentials) =>
         Allows(credentials.Id) && (Secret?.Fingerprints.Contains(credentials.SecretFingerprint) ?? true)

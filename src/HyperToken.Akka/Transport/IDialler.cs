@@ -1,5 +1,5 @@
 using HyperToken.Overlay.Identity;
-using HyperToken.Transport.Channels;
+using HyperToken.Transport.ByteStreams;
 
 namespace HyperToken.Transport;
 
@@ -14,5 +14,5 @@ internal interface IDialler
     /// <param name="expected">The id it must have; null if any peer will do.</param>
     /// <param name="stop">Cancels the attempt.</param>
     /// <exception cref="DialException">No peer responds in time, or the peer has an unexpected id. The message says why.</exception>
-    Task<(IByteChannel Channel, PeerId Remote)> DialAsync(string address, PeerId? expected, CancellationToken stop);
+    Task<(IByteStream Stream, PeerId Remote)> DialAsync(string address, PeerId? expected, CancellationToken stop);
 }

@@ -9,7 +9,7 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Transport;
 
 /// <summary>
-/// An open channel to one contact. It is thread-safe, bounded, and never blocks. When its queue is full, the link drops and counts payload
+/// An open connection to one contact. It is thread-safe, bounded, and never blocks. When its queue is full, it drops and counts payload
 /// (broadcast) frames; an overflow of control frames (all others) fails the link.
 /// </summary>
 internal interface ILink : IPeerConnection, ITableLink

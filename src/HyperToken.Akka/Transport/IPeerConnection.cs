@@ -1,6 +1,6 @@
 namespace HyperToken.Transport;
 
-/// <summary>A link or channel between two peers. It must not outlive either peer.</summary>
+/// <summary>A link or byte stream between two peers. It must not outlive either peer.</summary>
 internal interface IPeerConnection
 {
     /// <summary>Closes the connection for both sides. A second call does nothing.</summary>

@@ -4,7 +4,7 @@ using HyperToken.Common;
 using HyperToken.Configuration;
 using HyperToken.Overlay.Wire;
 using HyperToken.Runtime;
-using HyperToken.Transport.Channels;
+using HyperToken.Transport.ByteStreams;
 
 namespace HyperToken.Transport;
 
@@ -37,9 +37,9 @@ internal sealed class LinkActor : UntypedActor, IWithTimers
         Akka.Actor.Props.Create<LinkActor>(link, settings, peer).WithDeploy(Deploy.Local).WithDispatcher(HyperTokenSettings.Dispatcher);
 
     /// <summary>Names the actor of a link after the other peer.</summary>
-    public static string NameOf(IByteChannel channel) =>
+    public static string NameOf(IByteStream stream) =>
         "link-" + string.Concat(
-            channel.RemoteName.Select(static letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or ':' ? letter : '-'));
+            stream.RemoteName.Select(static letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or ':' ? letter : '-'));
 
     protected override void PreStart()
     {

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using HyperToken.Configuration;
 using HyperToken.Overlay.Wire;
-using HyperToken.Transport.Channels;
+using HyperToken.Transport.ByteStreams;
 
 namespace HyperToken.Transport;
 

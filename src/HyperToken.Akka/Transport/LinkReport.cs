@@ -1,6 +1,6 @@
 using System.ComponentModel;
 using HyperToken.Overlay.Identity;
-using HyperToken.Transport.Channels;
+using HyperToken.Transport.ByteStreams;
 
 namespace HyperToken.Links;
 
@@ -13,5 +13,5 @@ namespace HyperToken.Links;
 public sealed record LinkReport(Contact Contact, LinkTraffic Traffic, int QueuedFrames, long QueuedBytes)
 {
     /// <summary>The link's transport and encryption; null within a process.</summary>
-    internal Carrier? Carrier { get; init; }
+    internal Medium? Medium { get; init; }
 }

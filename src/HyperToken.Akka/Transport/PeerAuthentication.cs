@@ -9,7 +9,7 @@ using HyperToken.Configuration;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Handshake;
 using HyperToken.Overlay.Identity;
-using HyperToken.Transport.Channels;
+using HyperToken.Transport.ByteStreams;
 using HyperToken.Transport.Tls;
 
 namespace HyperToken.Transport;
@@ -26,45 +26,45 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
     private const string KeyNotProven = "it does not hold the key that it shows.";
 
     private readonly RecentChallenges _sentChallenges = new();
-    private readonly ConditionalWeakTable<IByteChannel, StrongBox<TimeSpan>> _roundTrips = [];
+    private readonly ConditionalWeakTable<IByteStream, StrongBox<TimeSpan>> _roundTrips = [];
 
     public TlsHandshake Tls { get; } = new(keys, settings.Link);
 
     public Admission Admission { get; } = new(settings);
 
     /// <summary>Proves this peer's id to the other side, and checks the other side's proof. If that fails, it closes the stream.</summary>
-    /// <param name="channel">The stream.</param>
+    /// <param name="stream">The stream.</param>
     /// <param name="isDialler">Whether this side has dialled.</param>
     /// <param name="expected">The id of the peer that was dialled; null if any peer will do.</param>
     /// <param name="cancellation">Cancelled when the handshake times out.</param>
     /// <returns>The stream for the link, which may be TLS inside the given one, and the id of the other side.</returns>
     /// <exception cref="DialException">The other side has closed the stream, its proof is wrong, or it may not join.</exception>
     /// <exception cref="OperationCanceledException">The other side took too long.</exception>
-    public async Task<(IByteChannel Channel, PeerId Remote)> RunAsync(
-        IByteChannel channel, bool isDialler, PeerId? expected, CancellationToken cancellation)
+    public async Task<(IByteStream Stream, PeerId Remote)> RunAsync(
+        IByteStream stream, bool isDialler, PeerId? expected, CancellationToken cancellation)
     {
         var nonce = RandomNumberGenerator.GetBytes(LinkHandshake.NonceBytes);
-        TlsOffer.Write(nonce, TlsPreferenceFor(channel));
+        TlsOffer.Write(nonce, TlsPreferenceFor(stream));
         NameOffer.Write(nonce);
         var handshake = new LinkHandshake(keys, isDialler, nonce, expected) { Secret = Admission.Secret, Names = Admission.Names };
         try
         {
-            await ExchangeAsync(handshake, channel, cancellation).ConfigureAwait(false);
+            await ExchangeAsync(handshake, stream, cancellation).ConfigureAwait(false);
         }
         catch
         {
-            channel.Close(LinkCloseReason.Gone);
+            stream.Close(LinkCloseReason.Gone);
             throw;
         }
 
         // An exchange that ends without a proof has agreed on TLS, and is repeated inside it.
         if (handshake.IsProven)
-            return (channel, handshake.Remote);
+            return (stream, handshake.Remote);
 
         try
         {
             return await RunAsync(
-                await Tls.OpenAsync(channel, isDialler, cancellation).ConfigureAwait(false),
+                await Tls.OpenAsync(stream, isDialler, cancellation).ConfigureAwait(false),
                 isDialler,
                 handshake.Remote,
                 cancellation).ConfigureAwait(false);
@@ -72,78 +72,78 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
         catch (AuthenticationException failure)
         {
             throw failure.InnerException is IOException
-                ? Closed(channel)
+                ? Closed(stream)
                 : new DialException(
-                    $"{channel.RemoteName} has agreed on TLS, which has failed: {failure.GetBaseException().Message}", failure);
+                    $"{stream.RemoteName} has agreed on TLS, which has failed: {failure.GetBaseException().Message}", failure);
         }
     }
 
     /// <summary>Returns the time from this side's challenge to the other side's proof, or null if the stream had no handshake.</summary>
-    public TimeSpan? RoundTripOf(IByteChannel channel) => _roundTrips.TryGetValue(channel, out var roundTrip) ? roundTrip.Value : null;
+    public TimeSpan? RoundTripOf(IByteStream stream) => _roundTrips.TryGetValue(stream, out var roundTrip) ? roundTrip.Value : null;
 
     /// <summary>Decides whether to insist on TLS. If Akka.Remote has TLS itself, a second layer would only cost time.</summary>
-    private TlsPreference TlsPreferenceFor(IByteChannel channel) => channel switch
+    private TlsPreference TlsPreferenceFor(IByteStream stream) => stream switch
     {
-        TlsChannel => TlsPreference.Unsupported,
+        TlsByteStream => TlsPreference.Unsupported,
         _ when !settings.Link.IsEncrypted => TlsPreference.Unsupported,
-        { Trust: LinkTrust.Cluster, Carrier.Encryption: not Carrier.NoEncryption } => TlsPreference.Supported,
+        { Trust: LinkTrust.Cluster, Medium.Encryption: not Medium.NoEncryption } => TlsPreference.Supported,
         _ => TlsPreference.Preferred,
     };
 
     /// <summary>Completes when the other side is authenticated, or when both have agreed on TLS.</summary>
-    private async Task ExchangeAsync(LinkHandshake handshake, IByteChannel channel, CancellationToken cancellation)
+    private async Task ExchangeAsync(LinkHandshake handshake, IByteStream stream, CancellationToken cancellation)
     {
-        if (channel.Trust != LinkTrust.Cluster && !Admission.AllowsOutsidePeers)
-            throw new DialException($"{channel.RemoteName} is refused. {Admission.StrangerRefusal}") { NeedsOperator = true };
+        if (stream.Trust != LinkTrust.Cluster && !Admission.AllowsOutsidePeers)
+            throw new DialException($"{stream.RemoteName} is refused. {Admission.StrangerRefusal}") { NeedsOperator = true };
 
         _sentChallenges.Add(handshake.Challenge);
         var challengedAt = Stopwatch.GetTimestamp();
-        await WriteAsync(channel.Output, handshake.Challenge, cancellation).ConfigureAwait(false);
-        var ownProof = await ReceiveAsync(handshake, channel, cancellation).ConfigureAwait(false);
+        await WriteAsync(stream.Output, handshake.Challenge, cancellation).ConfigureAwait(false);
+        var ownProof = await ReceiveAsync(handshake, stream, cancellation).ConfigureAwait(false);
         if (!Admission.Allows(handshake.Remote))
-            throw new DialException($"{channel.RemoteName} is peer {handshake.Remote}, which hypertoken.allowed-peers does not name.");
-        if (Admission.RefusesAsBanned(handshake.Remote, channel.Trust))
-            throw new DialException($"{channel.RemoteName} is peer {handshake.Remote}, which this peer has banned.");
+            throw new DialException($"{stream.RemoteName} is peer {handshake.Remote}, which hypertoken.allowed-peers does not name.");
+        if (Admission.RefusesAsBanned(handshake.Remote, stream.Trust))
+            throw new DialException($"{stream.RemoteName} is peer {handshake.Remote}, which this peer has banned.");
 
         // Bind the proofs to the TLS connection. Otherwise a man in the middle could relay them between two connections.
-        if (channel is TlsChannel tls && tls.Remote != handshake.Remote)
-            throw new DialException($"{channel.RemoteName}: {KeyNotProven}");
+        if (stream is TlsByteStream tls && tls.Remote != handshake.Remote)
+            throw new DialException($"{stream.RemoteName}: {KeyNotProven}");
         if (handshake.AgreesOnTls)
             return;
-        if (TlsPreferenceFor(channel) == TlsPreference.Preferred)
+        if (TlsPreferenceFor(stream) == TlsPreference.Preferred)
         {
             throw new DialException(
-                $"{channel.RemoteName} does not encrypt its links. "
+                $"{stream.RemoteName} does not encrypt its links. "
                 + "Remove hypertoken.link.encryption = off there, or set it on all peers.")
             {
                 NeedsOperator = true,
             };
         }
 
-        Append(channel.Output, ownProof);
+        Append(stream.Output, ownProof);
         if (handshake.NamesFrame is { IsEmpty: false } names)
-            Append(channel.Output, names);
+            Append(stream.Output, names);
 
-        await channel.Output.FlushAsync(cancellation).ConfigureAwait(false);
+        await stream.Output.FlushAsync(cancellation).ConfigureAwait(false);
         while (!handshake.IsProven)
-            await ReceiveAsync(handshake, channel, cancellation).ConfigureAwait(false);
+            await ReceiveAsync(handshake, stream, cancellation).ConfigureAwait(false);
 
-        _roundTrips.AddOrUpdate(channel, new StrongBox<TimeSpan>(Stopwatch.GetElapsedTime(challengedAt)));
-        if (!Admission.TryAdmit(channel, handshake))
-            throw Failure(channel, HandshakeError.OtherNetwork, isTwin: false);
+        _roundTrips.AddOrUpdate(stream, new StrongBox<TimeSpan>(Stopwatch.GetElapsedTime(challengedAt)));
+        if (!Admission.TryAdmit(stream, handshake))
+            throw Failure(stream, HandshakeError.OtherNetwork, isTwin: false);
     }
 
     /// <summary>Reads and checks the other side's next frame, and returns the reply.</summary>
-    private async Task<ReadOnlyMemory<byte>> ReceiveAsync(LinkHandshake handshake, IByteChannel channel, CancellationToken cancellation)
+    private async Task<ReadOnlyMemory<byte>> ReceiveAsync(LinkHandshake handshake, IByteStream stream, CancellationToken cancellation)
     {
-        var frame = await ReadAsync(channel, cancellation).ConfigureAwait(false);
+        var frame = await ReadAsync(stream, cancellation).ConfigureAwait(false);
         var error = handshake.Receive(frame, out var reply);
         if (error == HandshakeError.OtherNetwork)
-            Admission.OnSecretMismatch(channel.RemoteName);
+            Admission.OnSecretMismatch(stream.RemoteName);
         if (error == HandshakeError.OtherName)
         {
             Admission.OnNameMismatch();
-            throw new DialException(Admission.DescribeOtherName(channel.RemoteName, handshake.RemoteNames, handshake.Names))
+            throw new DialException(Admission.DescribeOtherName(stream.RemoteName, handshake.RemoteNames, handshake.Names))
             {
                 NeedsOperator = true,
             };
@@ -152,7 +152,7 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
         // Self means that the other side has this peer's key. Unless this peer sent that challenge itself, it is a second peer: a twin.
         return error == HandshakeError.None
             ? reply
-            : throw Failure(channel, error, isTwin: error == HandshakeError.Self && !_sentChallenges.Contains(frame));
+            : throw Failure(stream, error, isTwin: error == HandshakeError.Self && !_sentChallenges.Contains(frame));
     }
 
     /// <summary>Writes a frame to a connection that has no link.</summary>
@@ -169,24 +169,24 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
         output.Write(frame.Span);
     }
 
-    private async Task<byte[]> ReadAsync(IByteChannel channel, CancellationToken cancellation)
+    private async Task<byte[]> ReadAsync(IByteStream stream, CancellationToken cancellation)
     {
         while (true)
         {
-            var read = await channel.Input.ReadAsync(cancellation).ConfigureAwait(false);
-            if (TryTake(read.Buffer, out var frame, out var consumed, channel))
+            var read = await stream.Input.ReadAsync(cancellation).ConfigureAwait(false);
+            if (TryTake(read.Buffer, out var frame, out var consumed, stream))
             {
-                channel.Input.AdvanceTo(consumed);
+                stream.Input.AdvanceTo(consumed);
                 return frame;
             }
 
-            channel.Input.AdvanceTo(read.Buffer.Start, read.Buffer.End);
+            stream.Input.AdvanceTo(read.Buffer.Start, read.Buffer.End);
             if (read.IsCompleted || read.IsCanceled)
-                throw Closed(channel);
+                throw Closed(stream);
         }
     }
 
-    private static bool TryTake(in ReadOnlySequence<byte> buffer, out byte[] frame, out SequencePosition consumed, IByteChannel channel)
+    private static bool TryTake(in ReadOnlySequence<byte> buffer, out byte[] frame, out SequencePosition consumed, IByteStream stream)
     {
         frame = [];
         consumed = buffer.Start;
@@ -197,7 +197,7 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
         buffer.Slice(0, FrameWriter.LengthBytes).CopyTo(start);
         var length = BinaryPrimitives.ReadInt32BigEndian(start);
         if (length is <= 0 or > LinkHandshake.MaxFrameBytes)
-            throw new DialException($"{channel.RemoteName}: {WrongProtocol}");
+            throw new DialException($"{stream.RemoteName}: {WrongProtocol}");
         if (buffer.Length < FrameWriter.LengthBytes + length)
             return false;
 
@@ -206,16 +206,16 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
         return true;
     }
 
-    private DialException Closed(IByteChannel channel) =>
-        new($"{channel.RemoteName} has closed the connection during the handshake: it may have refused this peer, or speak another "
+    private DialException Closed(IByteStream stream) =>
+        new($"{stream.RemoteName} has closed the connection during the handshake: it may have refused this peer, or speak another "
             + (settings.Link.IsEncrypted ? "protocol." : "protocol. Only peers that have hypertoken.link.encryption = off too admit it."));
 
-    private DialException Failure(IByteChannel channel, HandshakeError error, bool isTwin) => isTwin
+    private DialException Failure(IByteStream stream, HandshakeError error, bool isTwin) => isTwin
         ? new DialException(
-            $"{channel.RemoteName} runs with the same key as this peer, so others take the two for one. "
+            $"{stream.RemoteName} runs with the same key as this peer, so others take the two for one. "
             + $"Give each peer a key file of its own.")
         { IsTwin = true }
-        : new DialException($"{channel.RemoteName}: {Describe(error)}") { IsSelf = error == HandshakeError.Self };
+        : new DialException($"{stream.RemoteName}: {Describe(error)}") { IsSelf = error == HandshakeError.Self };
 
     private string Describe(HandshakeError error) => error switch
     {

@@ -11,7 +11,7 @@ using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Supernode;
 using HyperToken.Overlay.Wire;
 using HyperToken.Runtime;
-using HyperToken.Transport.Channels;
+using HyperToken.Transport.ByteStreams;
 
 namespace HyperToken.Transport;
 
@@ -25,7 +25,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     // The values of _closeState.
     private const int Open = 0, ClosedAsUnneeded = 1, ClosedOtherwise = 2;
 
-    private readonly IByteChannel _channel;
+    private readonly IByteStream _stream;
     private readonly LinkQueue _queue;
     private readonly FrameWriter _writer;
     private readonly LinkReader _reader;
@@ -44,34 +44,34 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     private volatile List<Frame?>? _sentBeforeHello = [];
     private Action? _onCapacity;
 
-    /// <param name="channel">The stream. The link owns it from now on.</param>
+    /// <param name="stream">The stream. The link owns it from now on.</param>
     /// <param name="self">The peer on this side.</param>
     /// <param name="settings">The limits of the link.</param>
     /// <param name="maxFrameBytes">The maximum frame size. The link closes if the other side sends a larger frame.</param>
     /// <param name="dialled">The peer that was dialled; null if the other side has dialled.</param>
     /// <param name="proven">The id that the other side has proven; null on a stream within the process.</param>
     public StreamLink(
-        IByteChannel channel, InProcessEndpoint self, LinkSettings settings, int maxFrameBytes, Contact? dialled, PeerId? proven = null)
+        IByteStream stream, InProcessEndpoint self, LinkSettings settings, int maxFrameBytes, Contact? dialled, PeerId? proven = null)
     {
-        _channel = channel;
+        _stream = stream;
         _proven = proven;
         _queue = new LinkQueue(settings, dropped => self.Observer.ReportLost(dropped))
         {
             OnOverrun = () => _actor.Tell(new LinkActor.Overrun(), ActorRefs.NoSender),
-            Window = channel.Carrier is null || channel.Trust == LinkTrust.Cluster ? null : new SendWindow(Random.Shared.NextInt64()),
+            Window = stream.Medium is null || stream.Trust == LinkTrust.Cluster ? null : new SendWindow(Random.Shared.NextInt64()),
         };
-        _writer = new FrameWriter(channel.Output, settings.BatchBytes);
-        _reader = new LinkReader(this, self, new FrameReader(channel.Input, maxFrameBytes), settings);
+        _writer = new FrameWriter(stream.Output, settings.BatchBytes);
+        _reader = new LinkReader(this, self, new FrameReader(stream.Input, maxFrameBytes), settings);
         _self = self;
         _maxFrameBytes = maxFrameBytes;
         _remote = dialled;
         IsOutbound = dialled is not null;
         _announcedContact = self.Contact;
         _ackDelay = new AckDelay(WakeWriter, TimeProvider.System);
-        _keepAlive = channel.BytesReceived is null ? null : new KeepAlive(isConfigured: settings.IsKeepAliveSet);
+        _keepAlive = stream.BytesReceived is null ? null : new KeepAlive(isConfigured: settings.IsKeepAliveSet);
         var abilities = LinkAbilities.All | (settings.IsInClosedCluster ? LinkAbilities.ClosedCluster : LinkAbilities.None)
             | settings.ProtocolAbilities;
-        var seenAt = RemoteIp is { } ip ? new IPEndPoint(ip, IsOutbound ? channel.RemoteEndPoint!.Port : 0) : null;
+        var seenAt = RemoteIp is { } ip ? new IPEndPoint(ip, IsOutbound ? stream.RemoteEndPoint!.Port : 0) : null;
         var hello = new HelloFrame(_announcedContact) { Abilities = abilities, SeenAt = seenAt, Announcements = settings.Announce() };
         _queue.Add(FrameCodec.Encode(hello));
     }
@@ -82,10 +82,10 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     public TimeSpan? HandshakeRoundTrip { get; init; }
 
     /// <summary>Whether the other side is a peer of the same actor system.</summary>
-    public bool IsInProcess => _channel is PipeChannel;
+    public bool IsInProcess => _stream is PipeByteStream;
 
-    /// <inheritdoc cref="IByteChannel.RemoteName"/>
-    public string RemoteName => _channel.RemoteName;
+    /// <inheritdoc cref="IByteStream.RemoteName"/>
+    public string RemoteName => _stream.RemoteName;
 
     public bool IsRemoteKnown => Volatile.Read(ref _remote) is not null;
 
@@ -112,9 +112,9 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
 
     public bool IsFaulty => _isFaulty;
 
-    public LinkTrust Trust => _channel.Trust;
+    public LinkTrust Trust => _stream.Trust;
 
-    public Carrier? Carrier => _channel.Carrier;
+    public Medium? Medium => _stream.Medium;
 
     /// <summary>Whether <see cref="CheckKeepAlive"/> has to be called periodically.</summary>
     public bool NeedsKeepAlive => _keepAlive is not null;
@@ -140,7 +140,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     /// <inheritdoc cref="LinkQueue.OwnPayloads"/>
     public (long PendingBytes, long ConfirmedBytes) OwnPayloads => _queue.OwnPayloads;
 
-    private IPAddress? RemoteIp => _channel.RemoteEndPoint is { } endPoint ? AddressNetwork.Unmapped(endPoint.Address) : null;
+    private IPAddress? RemoteIp => _stream.RemoteEndPoint is { } endPoint ? AddressNetwork.Unmapped(endPoint.Address) : null;
 
     public bool TrySend(in EncodedFrame frame, Instant now)
     {
@@ -171,7 +171,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     /// <summary>Probes the other side if it is silent. Returns false if a probe has timed out.</summary>
     public bool CheckKeepAlive()
     {
-        var verdict = _keepAlive!.Check(_channel.BytesReceived!.Value);
+        var verdict = _keepAlive!.Check(_stream.BytesReceived!.Value);
         if (verdict == KeepAlive.Verdict.Probe)
             TryQueue(KeepAlive.Probe, LastUsed);
 
@@ -232,7 +232,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     public LinkReport Report() => new(
         Remote, new LinkTraffic(_reader.Frames, _writer.Frames, _reader.Bytes, _writer.Bytes, _queue.Dropped), _queue.Frames, _queue.Bytes)
     {
-        Carrier = Carrier,
+        Medium = Medium,
     };
 
     /// <summary>
@@ -288,7 +288,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     }
 
     /// <summary>Whether the link runs over this connection.</summary>
-    public bool Uses(IByteChannel channel) => ReferenceEquals(_channel, channel);
+    public bool Uses(IByteStream stream) => ReferenceEquals(_stream, stream);
 
     /// <summary>Ends the link permanently and releases its stream.</summary>
     public void End()
@@ -296,7 +296,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         Close(LinkCloseReason.Gone);
         _isEnded = true;
         _ackDelay.Dispose();
-        _channel.ReleaseConnection();
+        _stream.ReleaseConnection();
         _self.Detach(this);
     }
 
@@ -435,7 +435,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         UpdateEnds();
         _sentBeforeHello = null;
         _self.Peer.Tell(new LinkUp(this), ActorRefs.NoSender);
-        _channel.OnHelloReceived();
+        _stream.OnHelloReceived();
         return null;
     }
 }

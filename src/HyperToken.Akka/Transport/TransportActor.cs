@@ -10,7 +10,7 @@ using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
 using HyperToken.Runtime;
-using HyperToken.Transport.Channels;
+using HyperToken.Transport.ByteStreams;
 using HyperToken.Transport.Sockets;
 
 namespace HyperToken.Transport;
@@ -71,8 +71,8 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
         _connector.Stop();
 
         // The neighbours are not to blame, so the peer must not count these links as lost.
-        foreach (var stream in _streams)
-            stream.Close(LinkCloseReason.Gone, reported: LinkCloseReason.Normal);
+        foreach (var each in _streams)
+            each.Close(LinkCloseReason.Gone, reported: LinkCloseReason.Normal);
 
         foreach (var child in Context.GetChildren())
             Context.Stop(child);
@@ -94,24 +94,24 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
             case SendOverNewLink send:
                 Send(send.To, send.Frame);
                 break;
-            case InboundChannel inbound when _closeRequester is not null:
-                inbound.Channel.Close(LinkCloseReason.Leaving);
-                _self.Detach(inbound.Channel);
+            case InboundStream inbound when _closeRequester is not null:
+                inbound.Stream.Close(LinkCloseReason.Leaving);
+                _self.Detach(inbound.Stream);
                 break;
-            case InboundChannel inbound:
-                // A channel within the process has no proven id, and its dialler has already attached it to this peer's endpoint.
+            case InboundStream inbound:
+                // A stream within the process has no proven id, and its dialler has already attached it to this peer's endpoint.
                 if (inbound.Proven is not null)
-                    _self.TryAttach(inbound.Channel);
-                TryStart(inbound.Channel, dialled: null, inbound.Proven, frames: []);
+                    _self.TryAttach(inbound.Stream);
+                TryStart(inbound.Stream, dialled: null, inbound.Proven, frames: []);
                 break;
             case MoveLink move:
-                Move(move.Channel, move.Proven);
+                Move(move.Stream, move.Proven);
                 break;
             case HangUp hangUp:
-                SendGoodbye(hangUp.Channel);
+                SendGoodbye(hangUp.Stream);
                 break;
             case Revoke revoke:
-                _streams.FirstOrDefault(stream => stream.Uses(revoke.Channel))?.Close(LinkCloseReason.Normal);
+                _streams.FirstOrDefault(each => each.Uses(revoke.Stream))?.Close(LinkCloseReason.Normal);
                 break;
             case Introduce { Address: var address } when _dialled.UpdateAndCheckBackoff(address, _clock.Now):
                 Sender.Tell(new Status.Failure(new DialException($"{address} has closed the last links at once, so dialling pauses.")));
@@ -162,14 +162,14 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
         if (_book.Find(id) is { IsOpen: true } link)
             return link;
 
-        foreach (var stream in _opening)
+        foreach (var each in _opening)
         {
-            if (!stream.IsRemoteKnown)
+            if (!each.IsRemoteKnown)
                 continue;
-            if (stream.IsOpen && stream.Remote.Id == id)
-                return stream;
-            if (_book.Find(stream.Remote.Id) == stream)
-                _opening.Remove(stream);
+            if (each.IsOpen && each.Remote.Id == id)
+                return each;
+            if (_book.Find(each.Remote.Id) == each)
+                _opening.Remove(each);
         }
 
         return null;
@@ -200,42 +200,42 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
         if (PeerAddress.IsNetworkAddress(contact.Address))
             return _connector.TryConnect(contact, frame, _clock.Now);
 
-        return _network.TryConnect(_self, contact.Id, _settings.Link, out var channel) && TryStart(channel, contact, proven: null, [frame]);
+        return _network.TryConnect(_self, contact.Id, _settings.Link, out var stream) && TryStart(stream, contact, proven: null, [frame]);
     }
 
     /// <summary>Starts a link once the other side has proven that it is the peer that was dialled.</summary>
     private void OnDialled(Connector.Dialled dialled)
     {
-        var (contact, channel, replyTo) = dialled;
+        var (contact, stream, replyTo) = dialled;
 
         // A dial for Introduce has a replyTo and no queued frames. The null frame only opens the link.
         var frames = replyTo is null ? _connector.CompleteDial(contact, isReached: true, _clock.Now) : [null];
         if (frames is null)
         {
             // The dial began before this actor restarted.
-            channel.Close(LinkCloseReason.Normal);
+            stream.Close(LinkCloseReason.Normal);
             return;
         }
 
-        if (_closeRequester is not null || !_self.TryAttach(channel))
+        if (_closeRequester is not null || !_self.TryAttach(stream))
         {
-            channel.Close(LinkCloseReason.Leaving);
+            stream.Close(LinkCloseReason.Leaving);
             Fail(contact, frames);
             replyTo?.Tell(new Status.Failure(new DialException("The peer is about to leave.")));
             return;
         }
 
         if (FindOpenLink(contact.Id) is { } other
-            && !DuplicateLink.Outranks(new(contact, IsOutbound: true, channel.Trust == LinkTrust.Cluster), other.Candidate))
+            && !DuplicateLink.Outranks(new(contact, IsOutbound: true, stream.Trust == LinkTrust.Cluster), other.Candidate))
         {
             // Both peers have dialled, and the other was faster.
-            _self.Detach(channel);
-            channel.Close(LinkCloseReason.DuplicateLink);
+            _self.Detach(stream);
+            stream.Close(LinkCloseReason.DuplicateLink);
             contact = other.Remote;
             foreach (var frame in frames)
                 Send(contact, frame);
         }
-        else if (!TryStart(channel, contact, contact.Id, frames))
+        else if (!TryStart(stream, contact, contact.Id, frames))
         {
             Fail(contact, frames);
         }
@@ -246,34 +246,34 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
     /// <summary>
     /// Starts a second link to a peer. It replaces the first when the other side's hello arrives, and the first closes without loss.
     /// </summary>
-    private void Move(IByteChannel channel, PeerId proven)
+    private void Move(IByteStream stream, PeerId proven)
     {
-        if (_closeRequester is null && FindOpenLink(proven) is { } current && _self.TryAttach(channel))
-            TryStart(channel, current.Remote, proven, frames: []);
+        if (_closeRequester is null && FindOpenLink(proven) is { } current && _self.TryAttach(stream))
+            TryStart(stream, current.Remote, proven, frames: []);
         else
-            channel.Close(LinkCloseReason.DuplicateLink);
+            stream.Close(LinkCloseReason.DuplicateLink);
     }
 
     /// <summary>
-    /// Starts a link on a byte stream, and queues the frames after its hello. Returns false if the channel was revoked or has closed.
+    /// Starts a link on a byte stream, and queues the frames after its hello. Returns false if the stream was revoked or has closed.
     /// </summary>
-    private bool TryStart(IByteChannel channel, Contact? dialled, PeerId? proven, IReadOnlyList<Frame?> frames)
+    private bool TryStart(IByteStream stream, Contact? dialled, PeerId? proven, IReadOnlyList<Frame?> frames)
     {
         // The admission rules may have been reloaded after the handshake, when there was no link to close yet.
-        if (_authentication?.Admission.IsRevoked(channel) == true)
+        if (_authentication?.Admission.IsRevoked(stream) == true)
         {
-            _self.Detach(channel);
-            channel.Close(LinkCloseReason.Normal);
+            _self.Detach(stream);
+            stream.Close(LinkCloseReason.Normal);
             return false;
         }
 
-        var link = new StreamLink(channel, _self, _settings.Link, _settings.MaxFrameBytes, dialled, proven)
+        var link = new StreamLink(stream, _self, _settings.Link, _settings.MaxFrameBytes, dialled, proven)
         {
-            HandshakeRoundTrip = _authentication?.RoundTripOf(channel),
+            HandshakeRoundTrip = _authentication?.RoundTripOf(stream),
         };
-        if (!_self.TryReplace(channel, link))
+        if (!_self.TryReplace(stream, link))
         {
-            channel.Close(LinkCloseReason.Gone);
+            stream.Close(LinkCloseReason.Gone);
             return false;
         }
 
@@ -291,7 +291,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
         }
 
         // If both peers have dialled, there are two links for a moment.
-        var name = LinkActor.NameOf(channel);
+        var name = LinkActor.NameOf(stream);
         Context.ActorOf(
             LinkActor.Props(link, _settings.Link, Context.Parent), Context.Child(name).IsNobody() ? name : $"{name}-{++_nameSuffix}");
         return true;
@@ -308,9 +308,9 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
     }
 
     /// <summary>Sends a goodbye and closes the link. Its server is stopping, so the neighbour must forget this peer's address.</summary>
-    private void SendGoodbye(IByteChannel channel)
+    private void SendGoodbye(IByteStream stream)
     {
-        if (_streams.FirstOrDefault(stream => stream.Uses(channel)) is not { } link)
+        if (_streams.FirstOrDefault(each => each.Uses(stream)) is not { } link)
             return;
 
         link.TrySend(FrameCodec.Encode(GoodbyeFrame.Instance), _clock.Now);
@@ -340,8 +340,8 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
     {
         _closeRequester = replyTo;
         _connector.Stop();
-        foreach (var stream in _streams)
-            stream.Close(LinkCloseReason.Leaving);
+        foreach (var each in _streams)
+            each.Close(LinkCloseReason.Leaving);
 
         ReplyIfDrained();
     }
@@ -363,20 +363,20 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
     internal sealed record Introduce(string Address) : IInternalMessage;
 
     /// <summary>Another peer has connected, and will identify itself in its hello.</summary>
-    /// <param name="Channel">The stream.</param>
+    /// <param name="Stream">The stream.</param>
     /// <param name="Proven">The id it has proven; null on a stream within the process.</param>
-    internal sealed record InboundChannel(IByteChannel Channel, PeerId? Proven = null) : IInternalMessage;
+    internal sealed record InboundStream(IByteStream Stream, PeerId? Proven = null) : IInternalMessage;
 
     /// <summary>Move the link to a peer onto this connection, which this peer has dialled.</summary>
-    internal sealed record MoveLink(IByteChannel Channel, PeerId Proven) : IInternalMessage;
+    internal sealed record MoveLink(IByteStream Stream, PeerId Proven) : IInternalMessage;
 
     /// <summary>Send a goodbye over this connection and close it, because its server is about to stop.</summary>
-    internal sealed record HangUp(IByteChannel Channel) : IInternalMessage;
+    internal sealed record HangUp(IByteStream Stream) : IInternalMessage;
 
     /// <summary>
     /// Close this connection gracefully, because new admission rules reject its handshake. A peer that is still allowed can redial.
     /// </summary>
-    internal sealed record Revoke(IByteChannel Channel) : IInternalMessage;
+    internal sealed record Revoke(IByteStream Stream) : IInternalMessage;
 
     /// <summary>Both directions of a link have ended.</summary>
     internal sealed record LinkEnded(StreamLink Link) : IDeadLetterSuppression, INoSerializationVerificationNeeded;

@@ -3,7 +3,7 @@ using HyperToken.Listeners.Access;
 using HyperToken.Listeners.Shutdown;
 using HyperToken.Relay.Overlay;
 using HyperToken.Transport;
-using HyperToken.Transport.Channels;
+using HyperToken.Transport.ByteStreams;
 using HyperToken.Transport.Sockets;
 using HyperToken.Transport.Tls;
 using Microsoft.AspNetCore.Connections;
@@ -152,7 +152,7 @@ internal sealed class OverlayEndpoint
         if (ended.IsCompleted)
             return;
 
-        _peer.Connections.HangUp(link.Channel);
+        _peer.Connections.HangUp(link.Stream);
         if (await Task.WhenAny(ended, Task.Delay(CloseTimeout)).ConfigureAwait(false) != ended)
             context.Abort();
 
@@ -174,26 +174,26 @@ internal sealed class OverlayEndpoint
             }).ConfigureAwait(false);
         var connection = context.Connection;
         var remote = new IPEndPoint(connection.RemoteIpAddress ?? IPAddress.Loopback, connection.RemotePort);
-        var channel = new WebSocketChannel(socket, $"{remote}", link.PipeBytes, context.Request.IsHttps);
-        var accepted = await _peer.Connections.AcceptAsync(channel, timeout.Token).ConfigureAwait(false);
-        return new AcceptedLink(channel, accepted?.Channel ?? channel);
+        var stream = new WebSocketByteStream(socket, $"{remote}", link.PipeBytes, context.Request.IsHttps);
+        var accepted = await _peer.Connections.AcceptAsync(stream, timeout.Token).ConfigureAwait(false);
+        return new AcceptedLink(stream, accepted?.Stream ?? stream);
     }
 
     private async Task<AcceptedLink?> HandshakeAsync(ConnectionContext connection)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(_peer.Stopped);
         timeout.CancelAfter(_peer.Settings.Link.HandshakeTimeout);
-        var stream = new PipeStream(connection.Transport.Input, connection.Transport.Output, close: null);
-        var channel = await _peer.Connections.AcceptTlsAsync(stream, $"{connection.RemoteEndPoint}", timeout.Token).ConfigureAwait(false);
-        if (channel is null)
+        var bytes = new PipeStream(connection.Transport.Input, connection.Transport.Output, close: null);
+        var stream = await _peer.Connections.AcceptTlsAsync(bytes, $"{connection.RemoteEndPoint}", timeout.Token).ConfigureAwait(false);
+        if (stream is null)
             return null;
 
-        await _peer.Connections.AcceptAsync(channel, timeout.Token).ConfigureAwait(false);
-        return new AcceptedLink(channel, channel);
+        await _peer.Connections.AcceptAsync(stream, timeout.Token).ConfigureAwait(false);
+        return new AcceptedLink(stream, stream);
     }
 
     /// <summary>A connection after its handshake, whether that has succeeded or not.</summary>
-    /// <param name="Socket">The channel on the server's connection.</param>
-    /// <param name="Channel">The link's channel, which may be TLS on top of <paramref name="Socket"/>.</param>
-    private sealed record AcceptedLink(SocketChannel Socket, IByteChannel Channel);
+    /// <param name="Socket">The stream on the server's connection.</param>
+    /// <param name="Stream">The link's stream, which may be TLS on top of <paramref name="Socket"/>.</param>
+    private sealed record AcceptedLink(SocketByteStream Socket, IByteStream Stream);
 }

@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
-using HyperToken.Transport.Channels;
+using HyperToken.Transport.ByteStreams;
 
 namespace HyperToken.Node.Soak;
 
@@ -11,19 +11,19 @@ internal static class FlakyLinks
     private const int DelayMillis = 100;
     private const int MaxLifetimeMillis = 60_000;
 
-    /// <inheritdoc cref="PipeChannel.CreatePair"/>
-    public static (PipeChannel AtNear, PipeChannel AtFar) CreatePair(string near, string far, int bufferBytes)
+    /// <inheritdoc cref="PipeByteStream.CreatePair"/>
+    public static (PipeByteStream AtNear, PipeByteStream AtFar) CreatePair(string near, string far, int bufferBytes)
     {
         if (Random.Shared.Next(FlakyOneIn) > 0)
-            return PipeChannel.CreatePair(near, far, bufferBytes);
+            return PipeByteStream.CreatePair(near, far, bufferBytes);
 
-        var (atNear, nearHalf) = PipeChannel.CreatePair(near, far, bufferBytes);
-        var (farHalf, atFar) = PipeChannel.CreatePair(near, far, bufferBytes);
+        var (atNear, nearHalf) = PipeByteStream.CreatePair(near, far, bufferBytes);
+        var (farHalf, atFar) = PipeByteStream.CreatePair(near, far, bufferBytes);
         _ = RunUntilBrokenAsync(nearHalf, farHalf);
         return (atNear, atFar);
     }
 
-    private static async Task RunUntilBrokenAsync(PipeChannel near, PipeChannel far)
+    private static async Task RunUntilBrokenAsync(PipeByteStream near, PipeByteStream far)
     {
         using var lifetime = new CancellationTokenSource(Random.Shared.Next(MaxLifetimeMillis));
         await Task.WhenAll(CopyWithDelayAsync(near.Input, far.Output, lifetime), CopyWithDelayAsync(far.Input, near.Output, lifetime));

@@ -59,7 +59,7 @@ internal sealed class SoakRun
     public async Task<int> RunAsync(CancellationToken stop)
     {
         await using var network = new UpNetwork(_settings, _tracker);
-        network.Transport.CreateChannelPair = FlakyLinks.CreatePair;
+        network.Transport.CreateStreamPair = FlakyLinks.CreatePair;
         try
         {
             await network.StartAsync(new StartProgress(_settings.Peers), stop);

@@ -1,7 +1,7 @@
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
 using HyperToken.Transport;
-using HyperToken.Transport.Channels;
+using HyperToken.Transport.ByteStreams;
 
 namespace HyperToken.Tests.Pipes;
 
@@ -10,15 +10,15 @@ internal sealed class FarEnd
 {
     public static readonly Contact Self = new(PeerId.Derive(9, 9));
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
-    private readonly PipeChannel _channel;
+    private readonly PipeByteStream _stream;
     private readonly FrameReader _reader;
     private readonly FrameWriter _writer;
 
-    public FarEnd(PipeChannel channel)
+    public FarEnd(PipeByteStream stream)
     {
-        _channel = channel;
-        _reader = new FrameReader(channel.Input, FrameCodec.DefaultMaxFrameBytes);
-        _writer = new FrameWriter(channel.Output, 1 << 20);
+        _stream = stream;
+        _reader = new FrameReader(stream.Input, FrameCodec.DefaultMaxFrameBytes);
+        _writer = new FrameWriter(stream.Output, 1 << 20);
     }
 
     /// <summary>Returns false only at the end of the stream.</summary>
@@ -30,13 +30,13 @@ internal sealed class FarEnd
 
     public ValueTask<bool> HelloAsync() => WriteAsync(HelloOf(Self));
 
-    public async Task WriteBytesAsync(params byte[] bytes) => await _channel.Output.WriteAsync(bytes);
+    public async Task WriteBytesAsync(params byte[] bytes) => await _stream.Output.WriteAsync(bytes);
 
     /// <summary>Ends this side's output, even in the middle of a frame.</summary>
-    public void Cut() => _channel.Output.Complete();
+    public void Cut() => _stream.Output.Complete();
 
     /// <summary>As when the process at the other end dies.</summary>
-    public void Crash() => _channel.Close(LinkCloseReason.Gone);
+    public void Crash() => _stream.Close(LinkCloseReason.Gone);
 
     public async Task<FrameReadResult> ReadAsync() => await _reader.NextAsync().AsTask().WaitAsync(WaitTimeout);
 

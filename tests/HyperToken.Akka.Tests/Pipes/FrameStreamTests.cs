@@ -1,7 +1,7 @@
 using System.IO.Pipelines;
 using HyperToken.Overlay.Wire;
 using HyperToken.Transport;
-using HyperToken.Transport.Channels;
+using HyperToken.Transport.ByteStreams;
 
 namespace HyperToken.Tests.Pipes;
 

@@ -1,7 +1,7 @@
 using HyperToken.Configuration;
 using HyperToken.Overlay.Peer;
 using HyperToken.Transport;
-using HyperToken.Transport.Channels;
+using HyperToken.Transport.ByteStreams;
 
 namespace HyperToken.Tests.Pipes;
 
@@ -43,8 +43,8 @@ public sealed class IdleLinkTests : PipeTestKit
             0, settings: PipeSettings(Quiet + "hypertoken.link { idle-timeout = 100 ms, handshake-timeout = 2 s }"));
         Extension.InProcessNetwork.Listen(FarEnd.Self, TestActor);
         var joining = peer.JoinAsync(FarEnd.Self);
-        var dialled = await ExpectMsgAsync<TransportActor.InboundChannel>(WaitTimeout);
-        var far = new FarEnd(Assert.IsType<PipeChannel>(dialled.Channel));
+        var dialled = await ExpectMsgAsync<TransportActor.InboundStream>(WaitTimeout);
+        var far = new FarEnd(Assert.IsType<PipeByteStream>(dialled.Stream));
         var end = await far.ReadToEndAsync();
 
         // The handshake time-out has closed the link. Unlike the idle time-out, it sends no close reason.

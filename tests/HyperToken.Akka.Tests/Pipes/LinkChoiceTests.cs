@@ -6,7 +6,7 @@ using HyperToken.Peers;
 using HyperToken.Runtime;
 using HyperToken.Tests.Publishing;
 using HyperToken.Transport;
-using HyperToken.Transport.Channels;
+using HyperToken.Transport.ByteStreams;
 
 namespace HyperToken.Tests.Pipes;
 
@@ -108,6 +108,6 @@ public sealed class LinkChoiceTests : PipeTestKit
     {
         Extension.InProcessNetwork.Listen(other, TestActor);
         peer.Actor.Tell(new PeerActor.SendFrame(other, new ConfirmFrame(true)));
-        return new FarEnd((PipeChannel)(await ExpectMsgAsync<TransportActor.InboundChannel>(WaitTimeout)).Channel);
+        return new FarEnd((PipeByteStream)(await ExpectMsgAsync<TransportActor.InboundStream>(WaitTimeout)).Stream);
     }
 }

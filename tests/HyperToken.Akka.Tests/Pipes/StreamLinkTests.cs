@@ -5,7 +5,7 @@ using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
 using HyperToken.Peers;
 using HyperToken.Transport;
-using HyperToken.Transport.Channels;
+using HyperToken.Transport.ByteStreams;
 
 namespace HyperToken.Tests.Pipes;
 
@@ -167,7 +167,7 @@ public sealed class StreamLinkTests : PipeTestKit
         var joining = peer.JoinAsync(FarEnd.Self);
         for (var attempt = 0; attempt < 3; attempt++)
         {
-            var far = new FarEnd((PipeChannel)(await ExpectMsgAsync<TransportActor.InboundChannel>(WaitTimeout)).Channel);
+            var far = new FarEnd((PipeByteStream)(await ExpectMsgAsync<TransportActor.InboundStream>(WaitTimeout)).Stream);
             Assert.IsType<HelloFrame>(Decode(await far.ReadAsync()));
             if (answersAsAnother)
                 await far.WriteAsync(new HelloFrame(new Contact(PeerId.Derive(9, 1))));
@@ -189,9 +189,9 @@ public sealed class StreamLinkTests : PipeTestKit
         var near = Extension.InProcessNetwork.Listen(new Contact(PeerId.Derive(9, 1)), CreateTestProbe().Ref);
         var stuck = CreateTestProbe();
         var far = Extension.InProcessNetwork.Listen(new Contact(PeerId.Derive(9, 2)), stuck.Ref);
-        Assert.True(Extension.InProcessNetwork.TryConnect(near, far.Contact.Id, settings.Link, out var channel));
-        var other = (PipeChannel)(await stuck.ExpectMsgAsync<TransportActor.InboundChannel>(WaitTimeout)).Channel;
-        var sender = StartLink(channel, near, settings, far.Contact);
+        Assert.True(Extension.InProcessNetwork.TryConnect(near, far.Contact.Id, settings.Link, out var stream));
+        var other = (PipeByteStream)(await stuck.ExpectMsgAsync<TransportActor.InboundStream>(WaitTimeout)).Stream;
+        var sender = StartLink(stream, near, settings, far.Contact);
         var receiver = StartLink(other, far, settings, null);
 
         await stuck.ExpectMsgAsync<LinkUp>(WaitTimeout);
@@ -223,9 +223,9 @@ public sealed class StreamLinkTests : PipeTestKit
         await AwaitAssertAsync(() => Assert.Equal(0, sender.Report().QueuedFrames), WaitTimeout);
     }
 
-    private StreamLink StartLink(PipeChannel channel, InProcessEndpoint self, HyperTokenSettings settings, Contact? dialled)
+    private StreamLink StartLink(PipeByteStream stream, InProcessEndpoint self, HyperTokenSettings settings, Contact? dialled)
     {
-        var link = new StreamLink(channel, self, settings.Link, 1 << 20, dialled);
+        var link = new StreamLink(stream, self, settings.Link, 1 << 20, dialled);
         Sys.ActorOf(Props.Create<LinkActor>(link, settings.Link, TestActor));
         return link;
     }

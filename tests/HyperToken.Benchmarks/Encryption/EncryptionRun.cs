@@ -91,7 +91,7 @@ internal static class EncryptionRun
         var dialler = new UrlDialler(new PeerAuthentication(keys, listener.Settings), listener.Settings.Link);
         var (began, cpu) = (Stopwatch.GetTimestamp(), Environment.CpuUsage.TotalTime);
         for (var i = 0; i < Dials; i++)
-            (await dialler.DialAsync(listener.Contact.Address, listener.Id, CancellationToken.None)).Channel.Close(LinkCloseReason.Leaving);
+            (await dialler.DialAsync(listener.Contact.Address, listener.Id, CancellationToken.None)).Stream.Close(LinkCloseReason.Leaving);
 
         return
         [

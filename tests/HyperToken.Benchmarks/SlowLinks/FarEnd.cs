@@ -3,7 +3,7 @@ using Akka.Actor;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
 using HyperToken.Transport;
-using HyperToken.Transport.Channels;
+using HyperToken.Transport.ByteStreams;
 
 namespace HyperToken.Benchmarks.SlowLinks;
 
@@ -19,25 +19,25 @@ internal sealed class FarEnd(HyperTokenExtension extension, PeerId remote)
     public int Cuts { get; private set; }
 
     /// <summary>Connects and sends a hello and an unsolicited pong, so that the publisher adds this end as a contact.</summary>
-    public async Task<PipeChannel> ConnectAsync()
+    public async Task<PipeByteStream> ConnectAsync()
     {
         var endpoint = extension.InProcessNetwork.Listen(Self, ActorRefs.Nobody);
-        if (!extension.InProcessNetwork.TryConnect(endpoint, remote, extension.Settings.Link, out var channel))
+        if (!extension.InProcessNetwork.TryConnect(endpoint, remote, extension.Settings.Link, out var stream))
             throw new InvalidOperationException("The publisher is not there.");
 
-        await new FrameWriter(channel.Output, 1 << 20)
+        await new FrameWriter(stream.Output, 1 << 20)
             .WriteAsync(
                 [FrameCodec.Encode(new HelloFrame(Self) { Abilities = LinkAbilities.All }), FrameCodec.Encode(new PongFrame(1))], null);
-        return channel;
+        return stream;
     }
 
     /// <summary>Behaves like the given kind of receiver until cancelled.</summary>
-    public Task RunAsync(PipeChannel channel, Receiver receiver, CancellationToken stop) => receiver switch
+    public Task RunAsync(PipeByteStream stream, Receiver receiver, CancellationToken stop) => receiver switch
     {
         Receiver.Stops => Task.CompletedTask,
-        Receiver.Trickles => TrickleAsync(channel.Input, stop),
-        Receiver.IsCut => CutAsync(channel, stop),
-        _ => ReadAsync(channel.Input, long.MaxValue, stop),
+        Receiver.Trickles => TrickleAsync(stream.Input, stop),
+        Receiver.IsCut => CutAsync(stream, stop),
+        _ => ReadAsync(stream.Input, long.MaxValue, stop),
     };
 
     private static async Task TrickleAsync(PipeReader input, CancellationToken stop)
@@ -46,16 +46,16 @@ internal sealed class FarEnd(HyperTokenExtension extension, PeerId remote)
             await ReadAsync(input, TrickleBytes, stop);
     }
 
-    private async Task CutAsync(PipeChannel channel, CancellationToken stop)
+    private async Task CutAsync(PipeByteStream stream, CancellationToken stop)
     {
         while (await WaitAsync(CutInterval, stop))
         {
             // A truncated frame: the length prefix announces more bytes than follow.
-            await channel.Output.WriteAsync(new byte[] { 0, 0, 1, 0, 1, 6, 2, 3 }, CancellationToken.None);
-            channel.Close(LinkCloseReason.Gone);
+            await stream.Output.WriteAsync(new byte[] { 0, 0, 1, 0, 1, 6, 2, 3 }, CancellationToken.None);
+            stream.Close(LinkCloseReason.Gone);
             extension.InProcessNetwork.Release(Self.Id);
             Cuts++;
-            channel = await ConnectAsync();
+            stream = await ConnectAsync();
         }
     }
 

@@ -9,9 +9,9 @@ namespace HyperToken.Relay.Tests.Overlay;
 /// <summary>Any peer with a key gets a link. This peer writes arbitrary frames to its link, and reads nothing.</summary>
 internal sealed class Attacker : IAsyncDisposable
 {
-    private readonly SocketChannel _channel;
+    private readonly SocketByteStream _stream;
 
-    private Attacker(SocketChannel channel) => _channel = channel;
+    private Attacker(SocketByteStream stream) => _stream = stream;
 
     public static async Task<Attacker> ConnectAsync(NetworkPeer victim, KeyPair keys) =>
         new(await Neighbour.DialAsync(victim.Peer, victim.Address, keys));
@@ -19,14 +19,14 @@ internal sealed class Attacker : IAsyncDisposable
     public async Task SendAsync(Frame frame)
     {
         var bytes = FrameCodec.Encode(frame).Head;
-        BinaryPrimitives.WriteInt32BigEndian(_channel.Output.GetSpan(4), bytes.Length);
-        _channel.Output.Advance(4);
-        await _channel.Output.WriteAsync(bytes);
+        BinaryPrimitives.WriteInt32BigEndian(_stream.Output.GetSpan(4), bytes.Length);
+        _stream.Output.Advance(4);
+        await _stream.Output.WriteAsync(bytes);
     }
 
     public async ValueTask DisposeAsync()
     {
-        _channel.Close(LinkCloseReason.Gone);
-        await _channel.Ended;
+        _stream.Close(LinkCloseReason.Gone);
+        await _stream.Ended;
     }
 }

@@ -1,7 +1,7 @@
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
 using HyperToken.Transport;
-using HyperToken.Transport.Channels;
+using HyperToken.Transport.ByteStreams;
 using HyperToken.Transport.Sockets;
 
 namespace HyperToken.Relay.Tests.Overlay;
@@ -10,32 +10,32 @@ namespace HyperToken.Relay.Tests.Overlay;
 internal sealed class Neighbour : IAsyncDisposable
 {
     private readonly KeyPair _keys;
-    private readonly SocketChannel _channel;
+    private readonly SocketByteStream _stream;
     private readonly FrameReader _reader;
 
-    private Neighbour(KeyPair keys, SocketChannel channel) =>
-        (_keys, _channel, _reader) = (keys, channel, new FrameReader(channel.Input, FrameCodec.DefaultMaxFrameBytes));
+    private Neighbour(KeyPair keys, SocketByteStream stream) =>
+        (_keys, _stream, _reader) = (keys, stream, new FrameReader(stream.Input, FrameCodec.DefaultMaxFrameBytes));
 
     /// <summary>Connects at an address, and waits until the peer there knows of the link.</summary>
     public static async Task<Neighbour> ConnectAsync(HyperTokenPeer peer, string address, KeyPair? keys = null)
     {
         keys ??= KeyPair.Generate();
-        var channel = await DialAsync(peer, address, keys);
+        var stream = await DialAsync(peer, address, keys);
         var hello = new HelloFrame(Contact.Sign(keys, Contact.NoAddress, ContactMode.Leaf)) { Abilities = LinkAbilities.Required };
-        await new FrameWriter(channel.Output, flushBytes: 1 << 16).WriteAsync([FrameCodec.Encode(hello)], closeReason: null);
+        await new FrameWriter(stream.Output, flushBytes: 1 << 16).WriteAsync([FrameCodec.Encode(hello)], closeReason: null);
         await Poll.UntilAsync(async () => (await peer.InspectAsync()).Links.Any(contact => contact.Id == keys.Id), "the peer has the link");
-        return new Neighbour(keys, channel);
+        return new Neighbour(keys, stream);
     }
 
     /// <summary>Connects at an address, and only proves a key.</summary>
-    public static async Task<SocketChannel> DialAsync(HyperTokenPeer peer, string address, KeyPair keys) =>
-        (SocketChannel)(await new UrlDialler(new PeerAuthentication(keys, peer.Settings), peer.Settings.Link)
-            .DialAsync(address, peer.Id, default)).Channel;
+    public static async Task<SocketByteStream> DialAsync(HyperTokenPeer peer, string address, KeyPair keys) =>
+        (SocketByteStream)(await new UrlDialler(new PeerAuthentication(keys, peer.Settings), peer.Settings.Link)
+            .DialAsync(address, peer.Id, default)).Stream;
 
     /// <summary>Sends a probe, and waits for its answer.</summary>
     public async Task ProbeAsync()
     {
-        await new FrameWriter(_channel.Output, flushBytes: 1 << 16).WriteAsync([KeepAlive.Probe], closeReason: null);
+        await new FrameWriter(_stream.Output, flushBytes: 1 << 16).WriteAsync([KeepAlive.Probe], closeReason: null);
         while (await _reader.NextAsync().AsTask().WaitAsync(Poll.Timeout) is var read && !KeepAlive.Is(read.Frame, KeepAlive.Response))
             Assert.Null(read.End);
     }
@@ -59,8 +59,8 @@ internal sealed class Neighbour : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        _channel.Close(LinkCloseReason.Gone);
-        await _channel.Ended;
+        _stream.Close(LinkCloseReason.Gone);
+        await _stream.Ended;
         _keys.Dispose();
     }
 }

@@ -8,7 +8,7 @@ using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
 using HyperToken.Relay.Tests.Clients;
 using HyperToken.Transport;
-using HyperToken.Transport.Channels;
+using HyperToken.Transport.ByteStreams;
 
 namespace HyperToken.Relay.Tests.Overlay;
 
@@ -111,14 +111,14 @@ public sealed class NetworkLinkTests : IAsyncLifetime
     {
         await using var member = await NetworkPeer.StartAsync("hypertoken.network-secret = the-secret-that-leaked");
         using var keys = KeyPair.Generate();
-        var (near, far) = PipeChannel.CreatePair("member", "guest", bufferBytes: 1 << 16);
+        var (near, far) = PipeByteStream.CreatePair("member", "guest", bufferBytes: 1 << 16);
         var dialling = new PeerAuthentication(keys, member.Peer.Settings).RunAsync(far, isDialler: true, member.Peer.Id, default);
         var (accepted, guest) = await member.Peer.Connections.Authentication.RunAsync(near, isDialler: false, expected: null, default);
 
         member.Peer.Connections.ReloadAdmission(HyperTokenSettings.Create("hypertoken.network-secret = the-secret-from-now-on"));
-        member.Peer.Actor.Tell(new TransportActor.InboundChannel(accepted, guest), ActorRefs.NoSender);
+        member.Peer.Actor.Tell(new TransportActor.InboundStream(accepted, guest), ActorRefs.NoSender);
 
-        var reader = new FrameReader((await dialling).Channel.Input, FrameCodec.DefaultMaxFrameBytes);
+        var reader = new FrameReader((await dialling).Stream.Input, FrameCodec.DefaultMaxFrameBytes);
         Assert.NotNull((await reader.NextAsync().AsTask().WaitAsync(Poll.Timeout)).End);
     }
 

@@ -4,7 +4,7 @@ using HyperToken.Overlay.Handshake;
 using HyperToken.Overlay.Identity;
 using HyperToken.Seeds;
 using HyperToken.Transport;
-using HyperToken.Transport.Channels;
+using HyperToken.Transport.ByteStreams;
 
 namespace HyperToken.Relay.Tests.Overlay;
 
@@ -104,7 +104,7 @@ public sealed class NetworkNameTests
         using var keys = KeyPair.Generate();
         using var otherKeys = KeyPair.Generate();
         var settings = HyperTokenSettings.Create($"hypertoken {{ network = {names}, link.encryption = off }}");
-        var (near, far) = PipeChannel.CreatePair("named", "unnamed", bufferBytes: 1 << 16);
+        var (near, far) = PipeByteStream.CreatePair("named", "unnamed", bufferBytes: 1 << 16);
         var unnamed = new LinkHandshake(otherKeys, isDialler: true, new byte[LinkHandshake.NonceBytes]);
         var accepting = new PeerAuthentication(keys, settings).RunAsync(near, isDialler: false, expected: null, default);
         var reader = new FrameReader(far.Input, LinkHandshake.MaxFrameBytes);

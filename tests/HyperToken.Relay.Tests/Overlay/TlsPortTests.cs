@@ -54,10 +54,10 @@ public sealed class TlsPortTests
     {
         await using var peer = await NetworkPeer.StartAsync();
         using var keys = KeyPair.Generate();
-        var channel = Assert.IsType<TlsChannel>(await Neighbour.DialAsync(peer.Peer, peer.Address, keys));
-        channel.Close(LinkCloseReason.Gone);
+        var stream = Assert.IsType<TlsByteStream>(await Neighbour.DialAsync(peer.Peer, peer.Address, keys));
+        stream.Close(LinkCloseReason.Gone);
 
-        Assert.Equal((peer.Peer.Id, LinkTrust.Authenticated), (channel.Remote, channel.Trust));
+        Assert.Equal((peer.Peer.Id, LinkTrust.Authenticated), (stream.Remote, stream.Trust));
     }
 
     [Fact]
@@ -123,11 +123,11 @@ public sealed class TlsPortTests
         using var keys = KeyPair.Generate();
         using var connection = new TcpClient("127.0.0.1", a.Listener.Endpoint.Port) { NoDelay = true };
 
-        var channel = await new TlsHandshake(keys, a.Peer.Settings.Link)
+        var stream = await new TlsHandshake(keys, a.Peer.Settings.Link)
             .OpenAsync(new Trickle(connection.Client), "a", isDialler: true, default)
             .WaitAsync(Poll.Timeout);
-        channel.Close(LinkCloseReason.Gone);
-        Assert.Equal(a.Peer.Id, channel.Remote);
+        stream.Close(LinkCloseReason.Gone);
+        Assert.Equal(a.Peer.Id, stream.Remote);
     }
 
     private static RemoteCertificateValidationCallback IsOfPeer(NetworkPeer peer) =>

@@ -6,7 +6,7 @@ using HyperToken.Configuration;
 using HyperToken.Overlay.Identity;
 using HyperToken.Runtime;
 using HyperToken.Transport;
-using HyperToken.Transport.Channels;
+using HyperToken.Transport.ByteStreams;
 using HyperToken.Transport.Tls;
 
 namespace HyperToken.Actors;
@@ -31,7 +31,7 @@ internal sealed class PeerConnections(
     /// <summary>
     /// Opens TLS on a TCP connection that another peer has dialled. Returns null if that fails, and closes the connection.
     /// </summary>
-    public async Task<TlsChannel?> AcceptTlsAsync(Stream connection, string remoteName, CancellationToken deadline)
+    public async Task<TlsByteStream?> AcceptTlsAsync(Stream connection, string remoteName, CancellationToken deadline)
     {
         try
         {
@@ -45,15 +45,15 @@ internal sealed class PeerConnections(
     }
 
     /// <summary>Runs the handshake on a connection that another peer has opened, and makes a link of it.</summary>
-    /// <returns>The link's channel and the remote id. If the handshake fails, closes the connection and returns null.</returns>
-    public async Task<(IByteChannel Channel, PeerId Remote)?> AcceptAsync(IByteChannel connection, CancellationToken deadline)
+    /// <returns>The link's stream and the remote id. If the handshake fails, closes the connection and returns null.</returns>
+    public async Task<(IByteStream Stream, PeerId Remote)?> AcceptAsync(IByteStream connection, CancellationToken deadline)
     {
         try
         {
-            var (channel, remote) = await Authentication.RunAsync(connection, isDialler: false, expected: null, deadline)
+            var (stream, remote) = await Authentication.RunAsync(connection, isDialler: false, expected: null, deadline)
                 .ConfigureAwait(false);
-            HandOver(new TransportActor.InboundChannel(channel, remote), channel);
-            return (channel, remote);
+            HandOver(new TransportActor.InboundStream(stream, remote), stream);
+            return (stream, remote);
         }
         catch (Exception failure) when (failure is DialException or OperationCanceledException or IOException or InvalidOperationException)
         {
@@ -63,10 +63,10 @@ internal sealed class PeerConnections(
     }
 
     /// <summary>Moves the link to a peer onto a better connection, which this peer has dialled.</summary>
-    public void MoveLink(IByteChannel channel, PeerId proven) => HandOver(new TransportActor.MoveLink(channel, proven), channel);
+    public void MoveLink(IByteStream stream, PeerId proven) => HandOver(new TransportActor.MoveLink(stream, proven), stream);
 
-    /// <summary>Closes a channel from <see cref="AcceptAsync"/> gracefully, because its server is about to stop.</summary>
-    public void HangUp(IByteChannel channel) => requester.Actor.Tell(new TransportActor.HangUp(channel), ActorRefs.NoSender);
+    /// <summary>Closes a stream from <see cref="AcceptAsync"/> gracefully, because its server is about to stop.</summary>
+    public void HangUp(IByteStream stream) => requester.Actor.Tell(new TransportActor.HangUp(stream), ActorRefs.NoSender);
 
     /// <summary>Applies the network's new names, secrets and allowed peers, and closes the links that they do not admit.</summary>
     public void ReloadAdmission(HyperTokenSettings settings) => Revoke(Authentication.Admission.Reload(settings));
@@ -80,19 +80,19 @@ internal sealed class PeerConnections(
         return strangers is not [];
     }
 
-    private void Revoke(IByteChannel[] channels)
+    private void Revoke(IByteStream[] streams)
     {
-        foreach (var channel in channels)
-            requester.Actor.Tell(new TransportActor.Revoke(channel), ActorRefs.NoSender);
+        foreach (var stream in streams)
+            requester.Actor.Tell(new TransportActor.Revoke(stream), ActorRefs.NoSender);
     }
 
-    private void HandOver(object message, IByteChannel channel)
+    private void HandOver(object message, IByteStream stream)
     {
         requester.Actor.Tell(message, ActorRefs.NoSender);
 
         // A stopped peer never gets the message, so nobody else would release the connection.
         if (requester.Stopped.IsCancellationRequested)
-            channel.ReleaseConnection();
+            stream.ReleaseConnection();
     }
 
     private void LogRefusal(string remoteName, Exception failure)

@@ -82,7 +82,7 @@ internal sealed class PeerLinks(
             case SendQueuesWanted request:
                 // Skip in-process links: their queues indicate a busy receiver, not low bandwidth.
                 var queues = book.Report()
-                    .Where(report => report.Carrier is not null)
+                    .Where(report => report.Medium is not null)
                     .Select(report => (request.ForBroadcasts ? SampleLeafQueue(report.Contact) : null)
                         ?? new SendQueue(report.Contact.Id, report.Traffic.BytesOut, report.QueuedBytes));
                 output.Signal(new SendQueuesSampled([.. queues], now) { ForBroadcasts = request.ForBroadcasts });
@@ -204,7 +204,7 @@ internal sealed class PeerLinks(
         if (link is not StreamLink stream)
             return;
 
-        log.Debug("The link to {Peer} is open: {Carrier}", link.Remote, stream.Carrier?.ToString() ?? "pipe");
+        log.Debug("The link to {Peer} is open: {Medium}", link.Remote, stream.Medium?.ToString() ?? "pipe");
         if (link.Remote.SignsMessages != self.Contact.SignsMessages)
         {
             var (silent, checking) = self.Contact.SignsMessages ? (link.Remote, self.Contact) : (self.Contact, link.Remote);

@@ -45,8 +45,8 @@ internal sealed record LinkView(
             link.Traffic.Dropped)
         {
             Address = ViewFormat.AddressOf(link.Contact),
-            Transport = link.Carrier?.Transport,
-            Encryption = link.Carrier?.Encryption,
+            Transport = link.Medium?.Transport,
+            Encryption = link.Medium?.Encryption,
         };
     }
 }

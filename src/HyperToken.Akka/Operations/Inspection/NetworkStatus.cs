@@ -243,7 +243,7 @@ public sealed class NetworkStatus
             BytesOut = report.Traffic.BytesOut,
             MemoryMiB = (int)(Environment.WorkingSet >> 20),
             Linked = [.. report.Links.Take(NodeStatus.MaxLinked).Select(link => link.Id.Prefix)],
-            LinksByEncryption = [.. report.LinkReports.Select(link => link.Carrier?.Encryption).OfType<string>().CountBy(kind => kind)],
+            LinksByEncryption = [.. report.LinkReports.Select(link => link.Medium?.Encryption).OfType<string>().CountBy(kind => kind)],
             Subscriptions = [.. report.Log.Subscriptions.OrderByDescending(each => each.IsStuck || each.OldestFailure is not null)],
             SubscriptionCount = report.Log.Subscriptions.Count,
             Unattended = report.Log.Unattended,

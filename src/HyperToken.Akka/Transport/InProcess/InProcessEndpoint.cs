@@ -36,7 +36,7 @@ internal sealed class InProcessEndpoint
     /// <summary>Whether the peer has banned another. Any thread may call it.</summary>
     public Func<PeerId, bool> IsBanned { get; set; } = static _ => false;
 
-    /// <summary>A snapshot of the open links and channels.</summary>
+    /// <summary>A snapshot of the open links and streams.</summary>
     public IReadOnlyList<IPeerConnection> OpenConnections
     {
         get
@@ -62,12 +62,12 @@ internal sealed class InProcessEndpoint
     }
 
     /// <summary>
-    /// Replaces a channel with the link that runs on it. Returns false if the peer has stopped or the channel has closed.
+    /// Replaces a stream with the link that runs on it. Returns false if the peer has stopped or the stream has closed.
     /// </summary>
-    public bool TryReplace(IPeerConnection channel, IPeerConnection link)
+    public bool TryReplace(IPeerConnection stream, IPeerConnection link)
     {
         lock (_connections)
-            return !_isClosed && _connections.Remove(channel) && _connections.Add(link);
+            return !_isClosed && _connections.Remove(stream) && _connections.Add(link);
     }
 
     public void Detach(IPeerConnection connection)

@@ -7,7 +7,7 @@ using HyperToken.Overlay.Handshake;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
 using HyperToken.Runtime;
-using HyperToken.Transport.Channels;
+using HyperToken.Transport.ByteStreams;
 
 namespace HyperToken.Transport;
 
@@ -17,7 +17,8 @@ internal sealed class InProcessNetwork
     private readonly ConcurrentDictionary<PeerId, InProcessEndpoint?> _endpoints = new();
 
     /// <summary>Creates both sides of a connection over byte pipes.</summary>
-    public Func<string, string, int, (PipeChannel AtNear, PipeChannel AtFar)> CreateChannelPair { get; set; } = PipeChannel.CreatePair;
+    public Func<string, string, int, (PipeByteStream AtNear, PipeByteStream AtFar)> CreateStreamPair { get; set; } =
+        PipeByteStream.CreatePair;
 
     /// <summary>The number of ids in use.</summary>
     public int Count => _endpoints.Count;
@@ -72,13 +73,13 @@ internal sealed class InProcessNetwork
     /// Connects two peers over byte pipes and notifies the other side. As on a network, that side learns the dialler's id only from its
     /// first frame. Returns false if no peer has the given id.
     /// </summary>
-    public bool TryConnect(InProcessEndpoint from, in PeerId to, LinkSettings limits, [NotNullWhen(true)] out PipeChannel? channel)
+    public bool TryConnect(InProcessEndpoint from, in PeerId to, LinkSettings limits, [NotNullWhen(true)] out PipeByteStream? stream)
     {
-        channel = null;
+        stream = null;
         if (!TryFind(to, out var remote))
             return false;
 
-        var (near, far) = CreateChannelPair(from.Contact.Id.ShortId, remote.Contact.Id.ShortId, limits.PipeBytes);
+        var (near, far) = CreateStreamPair(from.Contact.Id.ShortId, remote.Contact.Id.ShortId, limits.PipeBytes);
         if (!from.TryAttach(near))
             return false;
 
@@ -88,8 +89,8 @@ internal sealed class InProcessNetwork
             return false;
         }
 
-        remote.Peer.Tell(new TransportActor.InboundChannel(far), ActorRefs.NoSender);
-        channel = near;
+        remote.Peer.Tell(new TransportActor.InboundStream(far), ActorRefs.NoSender);
+        stream = near;
         return true;
     }
 }

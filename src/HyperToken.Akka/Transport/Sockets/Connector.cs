@@ -4,7 +4,7 @@ using HyperToken.Common;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
-using HyperToken.Transport.Channels;
+using HyperToken.Transport.ByteStreams;
 
 namespace HyperToken.Transport.Sockets;
 
@@ -46,8 +46,8 @@ internal sealed class Connector(IReadOnlyList<IDialler> diallers, Dials dials, I
             if (DiallerFor(address) is not { } dialler)
                 throw new DialException($"{address} is not the address of a peer; those look like ws://host:port/overlay.");
 
-            var (channel, remote) = await dialler.DialAsync(address, expected: null, _stop.Token).ConfigureAwait(false);
-            transport.Tell(new Dialled(new Contact(remote, address), channel, replyTo));
+            var (stream, remote) = await dialler.DialAsync(address, expected: null, _stop.Token).ConfigureAwait(false);
+            transport.Tell(new Dialled(new Contact(remote, address), stream, replyTo));
         }
         catch (Exception failure)
         {
@@ -74,7 +74,7 @@ internal sealed class Connector(IReadOnlyList<IDialler> diallers, Dials dials, I
     private void Begin(Contact contact) =>
         DiallerFor(contact.Address)!.DialAsync(contact.Address, contact.Id, _stop.Token).PipeTo(
             transport,
-            success: reached => new Dialled(contact, reached.Channel, ReplyTo: null),
+            success: reached => new Dialled(contact, reached.Stream, ReplyTo: null),
             failure: failure => Failed(contact, failure));
 
     private DialFailed Failed(Contact contact, Exception failure)
@@ -87,7 +87,7 @@ internal sealed class Connector(IReadOnlyList<IDialler> diallers, Dials dials, I
     }
 
     /// <summary>A connection is open, and the other side has proven its id.</summary>
-    internal sealed record Dialled(Contact Contact, IByteChannel Channel, IActorRef? ReplyTo)
+    internal sealed record Dialled(Contact Contact, IByteStream Stream, IActorRef? ReplyTo)
         : IDeadLetterSuppression, INoSerializationVerificationNeeded;
 
     /// <summary>A connection to a contact could not be opened.</summary>

@@ -5,7 +5,7 @@ using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Reachability;
 using HyperToken.Overlay.Wire;
-using HyperToken.Transport.Channels;
+using HyperToken.Transport.ByteStreams;
 
 namespace HyperToken.Transport.Sockets;
 
@@ -91,10 +91,10 @@ internal sealed class DialBacks(PeerAuthentication authentication, LinkSettings 
     }
 
     /// <summary>Waits until the asker has closed the connection, so that it has the nonce before it gets the answer.</summary>
-    private static async Task ReturnNonceAsync(IByteChannel channel, DialBackFrame request, CancellationToken deadline)
+    private static async Task ReturnNonceAsync(IByteStream stream, DialBackFrame request, CancellationToken deadline)
     {
-        await PeerAuthentication.WriteAsync(channel.Output, FrameCodec.Encode(request).Head, deadline).ConfigureAwait(false);
-        await channel.Input.CopyToAsync(Stream.Null, deadline).ConfigureAwait(false);
+        await PeerAuthentication.WriteAsync(stream.Output, FrameCodec.Encode(request).Head, deadline).ConfigureAwait(false);
+        await stream.Input.CopyToAsync(Stream.Null, deadline).ConfigureAwait(false);
     }
 
     private async Task<DialBackOutcome> ShakeHandsAsync(IPAddress[] targets, DialBackFrame request, PeerId asker)
@@ -105,15 +105,15 @@ internal sealed class DialBacks(PeerAuthentication authentication, LinkSettings 
         using var deadline = new CancellationTokenSource(TimeLimit);
         try
         {
-            var (channel, _) = await dialler.DialAsync(request.Address, asker, deadline.Token).ConfigureAwait(false);
+            var (stream, _) = await dialler.DialAsync(request.Address, asker, deadline.Token).ConfigureAwait(false);
             try
             {
                 if (request.Nonce != 0)
-                    await ReturnNonceAsync(channel, request, deadline.Token).ConfigureAwait(false);
+                    await ReturnNonceAsync(stream, request, deadline.Token).ConfigureAwait(false);
             }
             finally
             {
-                channel.Close(LinkCloseReason.Normal);
+                stream.Close(LinkCloseReason.Normal);
             }
 
             return DialBackOutcome.Reached;

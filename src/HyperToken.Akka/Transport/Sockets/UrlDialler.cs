@@ -4,7 +4,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using HyperToken.Configuration;
 using HyperToken.Overlay.Identity;
-using HyperToken.Transport.Channels;
+using HyperToken.Transport.ByteStreams;
 
 namespace HyperToken.Transport.Sockets;
 
@@ -27,7 +27,7 @@ internal sealed class UrlDialler(PeerAuthentication authentication, LinkSettings
 
     bool IDialler.CanDial(string address) => CanDial(address);
 
-    public async Task<(IByteChannel Channel, PeerId Remote)> DialAsync(string address, PeerId? expected, CancellationToken stop)
+    public async Task<(IByteStream Stream, PeerId Remote)> DialAsync(string address, PeerId? expected, CancellationToken stop)
     {
         // The part after a # is for members of the same Akka cluster.
         if (!Uri.TryCreate(address.Split('#')[0], UriKind.Absolute, out var uri) || !CanDial(address))
@@ -49,7 +49,7 @@ internal sealed class UrlDialler(PeerAuthentication authentication, LinkSettings
         }
     }
 
-    private async Task<IByteChannel> OpenAsync(Uri uri, CancellationTokenSource deadline)
+    private async Task<IByteStream> OpenAsync(Uri uri, CancellationTokenSource deadline)
     {
         var triesDirectTls = uri.Scheme == Uri.UriSchemeWs && settings.IsEncrypted
             && !(_webSocketHosts.TryGetValue(uri.Authority, out var since)
@@ -67,7 +67,7 @@ internal sealed class UrlDialler(PeerAuthentication authentication, LinkSettings
     }
 
     /// <summary>Returns null if the server accepts the connection but does not complete a peer's TLS handshake.</summary>
-    private async Task<IByteChannel?> TryDirectTlsAsync(Uri uri, CancellationTokenSource deadline)
+    private async Task<IByteStream?> TryDirectTlsAsync(Uri uri, CancellationTokenSource deadline)
     {
         var connection = await Tcp.OpenAsync(new DnsEndPoint(uri.IdnHost, uri.Port), deadline).ConfigureAwait(false);
 
@@ -77,10 +77,10 @@ internal sealed class UrlDialler(PeerAuthentication authentication, LinkSettings
         try
         {
             var endPoint = (connection as NetworkStream)?.Socket.RemoteEndPoint as IPEndPoint;
-            var channel = await authentication.Tls.OpenAsync(connection, uri.Authority, isDialler: true, tlsDeadline.Token)
+            var stream = await authentication.Tls.OpenAsync(connection, uri.Authority, isDialler: true, tlsDeadline.Token)
                 .ConfigureAwait(false);
-            channel.RemoteEndPoint = endPoint;
-            return channel;
+            stream.RemoteEndPoint = endPoint;
+            return stream;
         }
         catch (Exception refused)
             when (refused is AuthenticationException or OperationCanceledException && !deadline.IsCancellationRequested)

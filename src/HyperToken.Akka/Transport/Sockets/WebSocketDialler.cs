@@ -13,11 +13,11 @@ internal sealed class WebSocketDialler(TcpDialler tcp, LinkSettings settings)
     /// </summary>
     public const string Protocol = "hypertoken-overlay";
 
-    public async Task<WebSocketChannel> OpenAsync(Uri uri, CancellationTokenSource deadline)
+    public async Task<WebSocketByteStream> OpenAsync(Uri uri, CancellationTokenSource deadline)
     {
         try
         {
-            return new WebSocketChannel(
+            return new WebSocketByteStream(
                 await ConnectAsync(uri, deadline).ConfigureAwait(false), uri.Authority, settings.PipeBytes, uri.Scheme == Uri.UriSchemeWss);
         }
         catch (WebSocketException failure) when (!deadline.IsCancellationRequested && Explain(failure, uri) is { } reason)

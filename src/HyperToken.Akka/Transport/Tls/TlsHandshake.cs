@@ -4,7 +4,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using HyperToken.Configuration;
 using HyperToken.Overlay.Identity;
-using HyperToken.Transport.Channels;
+using HyperToken.Transport.ByteStreams;
 
 namespace HyperToken.Transport.Tls;
 
@@ -23,11 +23,11 @@ internal sealed class TlsHandshake(KeyPair keys, LinkSettings settings)
     /// <summary>Opens TLS on a TCP connection, which it owns from now on.</summary>
     /// <exception cref="AuthenticationException">The other side does not speak this TLS, or has closed the connection.</exception>
     /// <exception cref="OperationCanceledException">The other side took too long.</exception>
-    public Task<TlsChannel> OpenAsync(Stream connection, string remoteName, bool isDialler, CancellationToken cancellation) =>
+    public Task<TlsByteStream> OpenAsync(Stream connection, string remoteName, bool isDialler, CancellationToken cancellation) =>
         OpenAsync(connection, inner: null, remoteName, isDialler, cancellation);
 
-    /// <summary>Opens TLS inside another channel.</summary>
-    public Task<TlsChannel> OpenAsync(IByteChannel inner, bool isDialler, CancellationToken cancellation) =>
+    /// <summary>Opens TLS inside another stream.</summary>
+    public Task<TlsByteStream> OpenAsync(IByteStream inner, bool isDialler, CancellationToken cancellation) =>
         OpenAsync(
             new PipeStream(inner.Input, inner.Output, () => inner.Close(LinkCloseReason.Gone)),
             inner,
@@ -48,30 +48,30 @@ internal sealed class TlsHandshake(KeyPair keys, LinkSettings settings)
         certificate is not null;
 
     /// <summary>Checks the cipher suite after the handshake, because Windows does not let a program choose its cipher suites.</summary>
-    private static bool IsStrong(SslStream stream) => stream.SslProtocol >= SslProtocols.Tls13 || stream.NegotiatedCipherSuite
+    private static bool IsStrong(SslStream tls) => tls.SslProtocol >= SslProtocols.Tls13 || tls.NegotiatedCipherSuite
         is TlsCipherSuite.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256
         or TlsCipherSuite.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384
         or TlsCipherSuite.TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256;
 
-    private async Task<TlsChannel> OpenAsync(
-        Stream connection, IByteChannel? inner, string remoteName, bool isDialler, CancellationToken cancellation)
+    private async Task<TlsByteStream> OpenAsync(
+        Stream connection, IByteStream? inner, string remoteName, bool isDialler, CancellationToken cancellation)
     {
-        var stream = new SslStream(connection);
+        var tls = new SslStream(connection);
         try
         {
             await (isDialler
-                ? stream.AuthenticateAsClientAsync(ClientOptions(), cancellation)
-                : stream.AuthenticateAsServerAsync(ServerOptions(), cancellation)).ConfigureAwait(false);
-            if (stream.NegotiatedApplicationProtocol != Protocol || stream.RemoteCertificate is not X509Certificate2 certificate)
+                ? tls.AuthenticateAsClientAsync(ClientOptions(), cancellation)
+                : tls.AuthenticateAsServerAsync(ServerOptions(), cancellation)).ConfigureAwait(false);
+            if (tls.NegotiatedApplicationProtocol != Protocol || tls.RemoteCertificate is not X509Certificate2 certificate)
                 throw new AuthenticationException("The other side is not a peer.");
-            if (!IsStrong(stream))
-                throw new AuthenticationException($"The other side has chosen {stream.NegotiatedCipherSuite}, which lacks ECDHE or AEAD.");
+            if (!IsStrong(tls))
+                throw new AuthenticationException($"The other side has chosen {tls.NegotiatedCipherSuite}, which lacks ECDHE or AEAD.");
 
-            return new TlsChannel(stream, PeerCertificate.IdOf(certificate), inner, remoteName, settings.PipeBytes);
+            return new TlsByteStream(tls, PeerCertificate.IdOf(certificate), inner, remoteName, settings.PipeBytes);
         }
         catch (Exception failure)
         {
-            await stream.DisposeAsync().ConfigureAwait(false);
+            await tls.DisposeAsync().ConfigureAwait(false);
             if (failure is IOException or InvalidOperationException or Win32Exception || KeyImport.IsInvalidKey(failure))
                 throw new AuthenticationException(failure.Message, failure);
 

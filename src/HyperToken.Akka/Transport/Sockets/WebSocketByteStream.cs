@@ -1,29 +1,29 @@
 using System.Net.WebSockets;
 using System.Runtime.CompilerServices;
-using HyperToken.Transport.Channels;
+using HyperToken.Transport.ByteStreams;
 
 namespace HyperToken.Transport.Sockets;
 
 /// <summary>A byte stream that consists of the binary messages of a WebSocket.</summary>
-internal sealed class WebSocketChannel : SocketChannel, IByteChannel
+internal sealed class WebSocketByteStream : SocketByteStream, IByteStream
 {
     private const int PieceBytes = 16 << 10;
 
     private readonly WebSocket _socket;
 
-    /// <param name="socket">An open socket. The channel owns it from now on.</param>
+    /// <param name="socket">An open socket. The stream owns it from now on.</param>
     /// <param name="remoteName">A name for the other side, for actors and logs.</param>
     /// <param name="bufferBytes">The approximate buffer size for each direction.</param>
     /// <param name="isSecure">Whether this end of the socket uses <c>wss://</c>.</param>
-    public WebSocketChannel(WebSocket socket, string remoteName, int bufferBytes, bool isSecure)
+    public WebSocketByteStream(WebSocket socket, string remoteName, int bufferBytes, bool isSecure)
         : base(remoteName, bufferBytes, PieceBytes)
     {
         _socket = socket;
-        Carrier = Carrier.WebSocket(isSecure);
+        Medium = Medium.WebSocket(isSecure);
         Start();
     }
 
-    public Carrier Carrier { get; }
+    public Medium Medium { get; }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     protected override async ValueTask<int?> ReceiveAsync(Memory<byte> buffer, CancellationToken stop) =>

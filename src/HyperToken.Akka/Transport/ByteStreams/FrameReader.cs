@@ -4,7 +4,7 @@ using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
 using HyperToken.Overlay.Wire;
 
-namespace HyperToken.Transport.Channels;
+namespace HyperToken.Transport.ByteStreams;
 
 /// <summary>
 /// Reads the frames that a <see cref="FrameWriter"/> has written to the other end of a byte stream. It reads a frame only when asked, so

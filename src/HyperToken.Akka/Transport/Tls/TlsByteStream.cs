@@ -3,38 +3,38 @@ using System.Runtime.CompilerServices;
 using System.Security.Authentication;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
-using HyperToken.Transport.Channels;
+using HyperToken.Transport.ByteStreams;
 using HyperToken.Transport.Sockets;
 
 namespace HyperToken.Transport.Tls;
 
-/// <summary>A byte stream secured by mutual TLS with the peers' keys, over a TCP connection or inside another channel.</summary>
-internal sealed class TlsChannel : SocketChannel, IByteChannel
+/// <summary>A byte stream secured by mutual TLS with the peers' keys, over a TCP connection or inside another stream.</summary>
+internal sealed class TlsByteStream : SocketByteStream, IByteStream
 {
     /// <summary>Large enough to send a whole pack in one write.</summary>
     private const int PieceBytes = 32 << 10;
 
-    private readonly SslStream _stream;
-    private readonly IByteChannel? _inner;
+    private readonly SslStream _tls;
+    private readonly IByteStream? _inner;
 
-    /// <param name="stream">An authenticated stream. The channel owns it from now on.</param>
+    /// <param name="tls">An authenticated stream. This object owns it from now on.</param>
     /// <param name="remote">The id of the key in the other side's certificate.</param>
-    /// <param name="inner">The underlying channel, which the stream closes; null over TCP.</param>
+    /// <param name="inner">The underlying stream, which <paramref name="tls"/> closes; null over TCP.</param>
     /// <param name="remoteName">A name for the other side, for actors and logs.</param>
     /// <param name="bufferBytes">The approximate buffer size for each direction.</param>
-    public TlsChannel(SslStream stream, PeerId remote, IByteChannel? inner, string remoteName, int bufferBytes)
+    public TlsByteStream(SslStream tls, PeerId remote, IByteStream? inner, string remoteName, int bufferBytes)
         : base(remoteName, bufferBytes, PieceBytes)
     {
-        _stream = stream;
+        _tls = tls;
         Remote = remote;
         _inner = inner;
-        Carrier = (inner?.Carrier ?? Carrier.Tcp) with { Encryption = stream.SslProtocol >= SslProtocols.Tls13 ? "tls1.3" : "tls1.2" };
+        Medium = (inner?.Medium ?? Medium.Tcp) with { Encryption = tls.SslProtocol >= SslProtocols.Tls13 ? "tls1.3" : "tls1.2" };
         Start();
     }
 
     public PeerId Remote { get; }
 
-    public Carrier Carrier { get; }
+    public Medium Medium { get; }
 
     /// <summary>Whether a member of this node's cluster has announced the other side's key.</summary>
     public bool IsClusterMember { get; set; }
@@ -50,13 +50,13 @@ internal sealed class TlsChannel : SocketChannel, IByteChannel
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     protected override async ValueTask<int?> ReceiveAsync(Memory<byte> buffer, CancellationToken stop) =>
-        await _stream.ReadAsync(buffer, stop).ConfigureAwait(false) is > 0 and var count ? count : null;
+        await _tls.ReadAsync(buffer, stop).ConfigureAwait(false) is > 0 and var count ? count : null;
 
-    protected override ValueTask SendAsync(ReadOnlyMemory<byte> bytes, CancellationToken stop) => _stream.WriteAsync(bytes, stop);
+    protected override ValueTask SendAsync(ReadOnlyMemory<byte> bytes, CancellationToken stop) => _tls.WriteAsync(bytes, stop);
 
-    protected override Task FlushAsync(CancellationToken stop) => _stream.FlushAsync(stop);
+    protected override Task FlushAsync(CancellationToken stop) => _tls.FlushAsync(stop);
 
-    protected override void DisposeConnection() => _stream.Dispose();
+    protected override void DisposeConnection() => _tls.Dispose();
 
     protected override bool IsConnectionLost(Exception failure) => failure is AuthenticationException || base.IsConnectionLost(failure);
 }

@@ -1,15 +1,15 @@
 using System.IO.Pipelines;
 using System.Net;
-using HyperToken.Transport.Channels;
+using HyperToken.Transport.ByteStreams;
 
 namespace HyperToken.Transport.Sockets;
 
 /// <summary>
-/// Moves bytes between a connection and a link. A bounded pipe for each direction makes a fast writer wait for a slow reader. The channel
+/// Moves bytes between a connection and a link. A bounded pipe for each direction makes a fast writer wait for a slow reader. The stream
 /// ends when both directions have ended. After <see cref="ReleaseConnection"/> it sends what was written, for a few seconds at most, and
 /// then ends.
 /// </summary>
-internal abstract class SocketChannel : IByteChannel
+internal abstract class SocketByteStream : IByteStream
 {
     private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(2);
 
@@ -24,7 +24,7 @@ internal abstract class SocketChannel : IByteChannel
     /// <param name="remoteName">A name for the other side, for actors and logs.</param>
     /// <param name="bufferBytes">The approximate buffer size for each direction.</param>
     /// <param name="pieceBytes">The approximate size of one send or receive.</param>
-    protected SocketChannel(string remoteName, int bufferBytes, int pieceBytes)
+    protected SocketByteStream(string remoteName, int bufferBytes, int pieceBytes)
     {
         RemoteName = remoteName;
         _pieceBytes = pieceBytes;
@@ -48,7 +48,7 @@ internal abstract class SocketChannel : IByteChannel
 
     public PipeWriter Output => _out.Writer;
 
-    /// <summary>Completes when the channel has closed its connection.</summary>
+    /// <summary>Completes when the stream has closed its connection.</summary>
     public Task Ended { get; private set; } = Task.CompletedTask;
 
     protected long Received => Volatile.Read(ref _received);
@@ -59,7 +59,7 @@ internal abstract class SocketChannel : IByteChannel
         _stop.CancelAfter(_hasSendingEnded ? TimeSpan.Zero : FlushTimeout);
     }
 
-    /// <summary>Closes a channel that no link uses yet.</summary>
+    /// <summary>Closes a stream that no link uses yet.</summary>
     public void Close(LinkCloseReason reason)
     {
         Input.Complete();

@@ -1,6 +1,6 @@
 using HyperToken.Overlay.Wire;
 
-namespace HyperToken.Transport.Channels;
+namespace HyperToken.Transport.ByteStreams;
 
 /// <summary>The result of a read: a frame, or the end of the stream.</summary>
 /// <param name="Frame">The frame; empty at the end.</param>

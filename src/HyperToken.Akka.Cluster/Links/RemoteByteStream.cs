@@ -4,7 +4,7 @@ using System.Threading.Channels;
 using Akka.Actor;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Transport;
-using HyperToken.Transport.Channels;
+using HyperToken.Transport.ByteStreams;
 
 namespace HyperToken.Clustering.Links;
 
@@ -13,7 +13,7 @@ namespace HyperToken.Clustering.Links;
 /// lose some. A lost message ends the stream, and the link is reopened. The receiver acknowledges the bytes that it has read, which applies
 /// back-pressure to the writer.
 /// </summary>
-internal sealed class RemoteChannel : IByteChannel
+internal sealed class RemoteByteStream : IByteStream
 {
     /// <summary>The maximum number of sent segments that are not yet acknowledged.</summary>
     private const int MaxSegments = 1024;
@@ -41,7 +41,7 @@ internal sealed class RemoteChannel : IByteChannel
 
     /// <param name="node">The other side.</param>
     /// <param name="bufferBytes">The approximate buffer size for each direction, and the minimum size of the send window.</param>
-    public RemoteChannel(Address node, int bufferBytes)
+    public RemoteByteStream(Address node, int bufferBytes)
     {
         Node = node;
         _bufferBytes = bufferBytes;
@@ -61,7 +61,7 @@ internal sealed class RemoteChannel : IByteChannel
     public string RemoteName => Node.HostPort();
 
     /// <summary>The transport: Akka.Remote, with TLS if the address begins with <c>akka.ssl.tcp</c> (<c>enable-ssl</c>).</summary>
-    public Carrier Carrier => Carrier.AkkaRemote(isSecure: Node.Protocol.Contains(".ssl.", StringComparison.Ordinal));
+    public Medium Medium => Medium.AkkaRemote(isSecure: Node.Protocol.Contains(".ssl.", StringComparison.Ordinal));
 
     /// <summary>Trusts the link like the cluster itself: anybody who can forge a segment can send this node any message anyway.</summary>
     public LinkTrust Trust => LinkTrust.Cluster;
@@ -70,7 +70,7 @@ internal sealed class RemoteChannel : IByteChannel
 
     public PipeWriter Output => _out.Writer;
 
-    /// <summary>Completes when the other side has requested or accepted the link, or the channel is aborted.</summary>
+    /// <summary>Completes when the other side has requested or accepted the link, or the stream is aborted.</summary>
     public Task Opened => _opened.Task;
 
     /// <summary>Completes when the other peer's hello frame arrives, which brings the link up. It may never complete.</summary>
@@ -81,7 +81,7 @@ internal sealed class RemoteChannel : IByteChannel
     /// </summary>
     public Task<int?> DirectPort => _directPort.Task;
 
-    /// <summary>Cancelled when the channel is aborted.</summary>
+    /// <summary>Cancelled when the stream is aborted.</summary>
     public CancellationToken Ended => _ended.Token;
 
     public void OnHelloReceived() => _helloReceived.TrySetResult();
@@ -90,7 +90,7 @@ internal sealed class RemoteChannel : IByteChannel
 
     public void AnnounceDirectPort(int port) => _remoteActor.Tell(new DirectPort(port), _localActor);
 
-    /// <summary>Sets the local actor that carries the messages. The actor stops with the channel.</summary>
+    /// <summary>Sets the local actor that carries the messages. The actor stops with the stream.</summary>
     public void Attach(IActorRef localActor)
     {
         _localActor = localActor;
@@ -128,7 +128,7 @@ internal sealed class RemoteChannel : IByteChannel
 
     public void SendHeartbeat() => _remoteActor.Tell(new LinkHeartbeat(Volatile.Read(ref _sent)), _localActor);
 
-    /// <summary>Aborts the channel if fewer segments have arrived than the other side has sent.</summary>
+    /// <summary>Aborts the stream if fewer segments have arrived than the other side has sent.</summary>
     public void CheckForLoss(long sent)
     {
         if (sent > _received)
@@ -160,7 +160,7 @@ internal sealed class RemoteChannel : IByteChannel
 
     public void ReleaseConnection() => _ = FlushAndAbortAsync();
 
-    /// <summary>Closes a channel that no link uses yet.</summary>
+    /// <summary>Closes a stream that no link uses yet.</summary>
     public void Close(LinkCloseReason reason)
     {
         Input.Complete();

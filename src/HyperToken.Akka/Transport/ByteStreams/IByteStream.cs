@@ -2,13 +2,13 @@ using System.IO.Pipelines;
 using System.Net;
 using HyperToken.Overlay.Broadcast;
 
-namespace HyperToken.Transport.Channels;
+namespace HyperToken.Transport.ByteStreams;
 
 /// <summary>
 /// One side of a connection that carries bytes in both directions, in order. It is bounded: a writer waits when the other side reads too
 /// slowly. Its user reads and writes one operation at a time, and completes both pipes at the end.
 /// </summary>
-internal interface IByteChannel : IPeerConnection
+internal interface IByteStream : IPeerConnection
 {
     /// <summary>A name for the other side before its id is known, such as its address. For actors and logs.</summary>
     string RemoteName { get; }
@@ -19,9 +19,9 @@ internal interface IByteChannel : IPeerConnection
     LinkTrust Trust => LinkTrust.None;
 
     /// <summary>The kind of the connection; null within a process.</summary>
-    Carrier? Carrier => null;
+    Medium? Medium => null;
 
-    /// <summary>The number of bytes received so far, for the link's keep-alive; null if the channel needs none.</summary>
+    /// <summary>The number of bytes received so far, for the link's keep-alive; null if the stream needs none.</summary>
     long? BytesReceived => null;
 
     /// <summary>The bytes from the other side.</summary>

@@ -1,11 +1,11 @@
 using System.IO.Pipelines;
 
-namespace HyperToken.Transport.Channels;
+namespace HyperToken.Transport.ByteStreams;
 
 /// <summary>One side of a connection inside a process. Two byte pipes do what a socket does between processes.</summary>
-internal sealed class PipeChannel : IByteChannel
+internal sealed class PipeByteStream : IByteStream
 {
-    private PipeChannel(string remoteName, PipeReader input, PipeWriter output)
+    private PipeByteStream(string remoteName, PipeReader input, PipeWriter output)
     {
         RemoteName = remoteName;
         Input = input;
@@ -22,7 +22,7 @@ internal sealed class PipeChannel : IByteChannel
     /// <param name="near">The name of the near side, as the far side sees it.</param>
     /// <param name="far">The name of the far side, as the near side sees it.</param>
     /// <param name="bufferBytes">How many bytes a pipe holds before its writer waits.</param>
-    public static (PipeChannel AtNear, PipeChannel AtFar) CreatePair(string near, string far, int bufferBytes)
+    public static (PipeByteStream AtNear, PipeByteStream AtFar) CreatePair(string near, string far, int bufferBytes)
     {
         var options = new PipeOptions(
             // The reader only hands frames on, which takes less time than a switch to another thread.
@@ -33,7 +33,7 @@ internal sealed class PipeChannel : IByteChannel
             useSynchronizationContext: false);
         var nearToFar = new Pipe(options);
         var farToNear = new Pipe(options);
-        return (new PipeChannel(far, farToNear.Reader, nearToFar.Writer), new PipeChannel(near, nearToFar.Reader, farToNear.Writer));
+        return (new PipeByteStream(far, farToNear.Reader, nearToFar.Writer), new PipeByteStream(near, nearToFar.Reader, farToNear.Writer));
     }
 
     /// <summary>Does nothing: the pipes are the only resource, and they are already completed.</summary>

@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 using System.IO.Pipelines;
 using HyperToken.Overlay.Wire;
 
-namespace HyperToken.Transport.Channels;
+namespace HyperToken.Transport.ByteStreams;
 
 /// <summary>
 /// Writes frames to a byte stream, each prefixed with its length (4 bytes, big-endian). The stream ends with a close frame: the length 0

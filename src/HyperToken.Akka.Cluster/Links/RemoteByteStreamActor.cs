@@ -7,47 +7,47 @@ namespace HyperToken.Clustering.Links;
 /// Handles the messages of a link over Akka.Remote, and detects a dead remote side by heartbeats. It does not watch the remote actor,
 /// because a failed watch makes Akka.Remote quarantine the other node.
 /// </summary>
-internal sealed class RemoteChannelActor : UntypedActor, IWithTimers
+internal sealed class RemoteByteStreamActor : UntypedActor, IWithTimers
 {
     /// <summary>
     /// The tolerated number of heartbeat intervals without a message. More than one, because the two sides' timers are not in phase.
     /// </summary>
     private const int MaxSilentTicks = 2;
 
-    private readonly RemoteChannel _channel;
+    private readonly RemoteByteStream _stream;
     private readonly TimeSpan _keepAlive;
     private readonly bool _acceptsWideSegments = SegmentLimits.SupportsWide(Context.System);
     private int _silentTicks;
 
-    /// <param name="channel">The channel.</param>
+    /// <param name="stream">The stream.</param>
     /// <param name="other">
-    /// The remote <see cref="RemoteListener"/> for an outgoing link; the remote channel actor for an incoming one.
+    /// The remote <see cref="RemoteListener"/> for an outgoing link; the remote stream actor for an incoming one.
     /// </param>
     /// <param name="openRequest">The other node's request for an incoming link; null for an outgoing one.</param>
     /// <param name="linksDirectly">Whether this side can move the link off Akka.Remote (see <see cref="DirectLinks"/>).</param>
     /// <param name="keepAlive">The heartbeat interval. The other side counts as dead after two silent intervals.</param>
-    public RemoteChannelActor(RemoteChannel channel, IActorRef other, OpenLink? openRequest, bool linksDirectly, TimeSpan keepAlive)
+    public RemoteByteStreamActor(RemoteByteStream stream, IActorRef other, OpenLink? openRequest, bool linksDirectly, TimeSpan keepAlive)
     {
-        _channel = channel;
+        _stream = stream;
         _keepAlive = keepAlive;
-        channel.Attach(Self);
+        stream.Attach(Self);
         other.Tell(
             openRequest is null
                 ? new OpenLink(AcceptsBatchedAcks: true, linksDirectly, _acceptsWideSegments)
                 : new LinkAccepted(AcceptsBatchedAcks: true, linksDirectly, _acceptsWideSegments),
             Self);
         if (openRequest is not null)
-            channel.Open(other, openRequest.AcceptsBatchedAcks, LimitsWith(openRequest.AcceptsWideSegments));
+            stream.Open(other, openRequest.AcceptsBatchedAcks, LimitsWith(openRequest.AcceptsWideSegments));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
     protected override void PreStart() => Timers.StartPeriodicTimer(nameof(HeartbeatTick), HeartbeatTick.Instance, _keepAlive);
 
-    /// <summary>Stops instead of restarting, because the other side's channel is bound to this instance of the actor.</summary>
+    /// <summary>Stops instead of restarting, because the other side's stream is bound to this instance of the actor.</summary>
     protected override void PreRestart(Exception reason, object message) => Context.Stop(Self);
 
-    protected override void PostStop() => _channel.Abort();
+    protected override void PostStop() => _stream.Abort();
 
     protected override void OnReceive(object message)
     {
@@ -57,33 +57,33 @@ internal sealed class RemoteChannelActor : UntypedActor, IWithTimers
         switch (message)
         {
             case Segment segment:
-                _channel.OnSegment(segment);
+                _stream.OnSegment(segment);
                 break;
             case SegmentAck ack:
-                _channel.OnSegmentAck(ack);
+                _stream.OnSegmentAck(ack);
                 break;
             case LinkAccepted accepted:
-                _channel.Open(Sender, accepted.AcceptsBatchedAcks, LimitsWith(accepted.AcceptsWideSegments));
+                _stream.Open(Sender, accepted.AcceptsBatchedAcks, LimitsWith(accepted.AcceptsWideSegments));
                 if (!accepted.LinksDirectly)
-                    _channel.OnDirectPort(null);
+                    _stream.OnDirectPort(null);
                 break;
             case DirectPort port:
-                _channel.OnDirectPort(port.Number);
+                _stream.OnDirectPort(port.Number);
                 break;
             case LinkHeartbeat heartbeat:
-                _channel.CheckForLoss(heartbeat.Sent);
+                _stream.CheckForLoss(heartbeat.Sent);
                 break;
             case EndOfStream end:
-                _channel.OnEndOfStream(end.Sent);
+                _stream.OnEndOfStream(end.Sent);
                 break;
             case AbortLink:
-                _channel.Abort();
+                _stream.Abort();
                 break;
             case HeartbeatTick when ++_silentTicks > MaxSilentTicks:
-                _channel.Abort();
+                _stream.Abort();
                 break;
             case HeartbeatTick:
-                _channel.SendHeartbeat();
+                _stream.SendHeartbeat();
                 break;
             default:
                 Unhandled(message);
