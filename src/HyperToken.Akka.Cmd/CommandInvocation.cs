@@ -34,5 +34,9 @@ internal sealed class CommandInvocation(IEnumerable<Tuple<string, string>> argum
     }
 
     /// <summary>Returns the value of a switch, or an empty string if the switch is missing.</summary>
-    public string ValueOf(string name) => arguments.FirstOrDefault(argument => argument.Item1 == name)?.Item2?.Trim() ?? "";
+    public string ValueOf(string name) => ExactValueOf(name)?.Trim() ?? "";
+
+    /// <summary>Returns the value of a switch with its white space, or null if the switch is missing.</summary>
+    public string? ExactValueOf(string name) =>
+        arguments.FirstOrDefault(argument => argument.Item1 == name) is { } given ? given.Item2 ?? "" : null;
 }

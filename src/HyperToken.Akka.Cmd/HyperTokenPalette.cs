@@ -1,4 +1,5 @@
 using System.Text;
+using HyperToken.FanOut;
 using HyperToken.Inspection;
 using HyperToken.Operations;
 using HyperToken.Overlay.Strategy;
@@ -11,6 +12,10 @@ internal static class HyperTokenPalette
     /// <summary>The switch that selects a peer by a prefix of its id.</summary>
     public const string PeerSwitch = "-p";
 
+    /// <summary>The message type under which the command-line tool broadcasts a line of text.</summary>
+    private const string LineType = "line";
+
+    private const string ChannelSwitch = "-c";
     private const string IdSwitch = "-i";
     private const string TextSwitch = "-t";
     private const string NameSwitch = "-n";
@@ -24,12 +29,18 @@ internal static class HyperTokenPalette
     private static readonly PaletteArgument Peer =
         new(PeerSwitch, "peer", "A prefix of the peer's id. Needed only if several peers run in the process.", IsMandatory: false);
 
+    private static readonly PaletteArgument Channel =
+        new(ChannelSwitch, "channel", "The name of a channel. Without it, the broadcast is for the whole network.", IsMandatory: false);
+
     public static IReadOnlyList<PaletteCommand> Commands { get; } =
     [
         new("peers", "Lists the HyperToken peers of this process.", [], invocation => PeerList.OfAsync(invocation.RunningPeers)),
         Query("status", "peer", "Shows the peer's identity and its state in the network."),
         new("network", "Shows the whole network: every peer, its role and its load.", [Peer], NetworkAsync),
-        new("trace", "Sends one broadcast that applications do not see, and shows its tree.", [Peer], TraceAsync),
+        new("trace", "Sends one broadcast that applications do not see, and shows its tree.", [Channel, Peer], TraceAsync)
+        {
+            RestrictedSwitch = ChannelSwitch,
+        },
         Query("table", "table", "Shows the peer's routing table, with the state of each contact."),
         Query("links", "links", "Shows the peer's links, with their traffic, dropped frames and queues."),
         Query("roles", "roles", "Shows the peer's role, and its supernodes or leaves."),
@@ -44,10 +55,12 @@ internal static class HyperTokenPalette
             "lookup", "Looks up an id, and shows the peers closest to it.",
             [new(IdSwitch, "id", "The id to look for, 64 hexadecimal digits."), Peer],
             invocation => AskAsync(invocation, "lookup", invocation.ValueOf(IdSwitch))),
-        new("broadcast", "Sends a text to all peers of the network.", [new(TextSwitch, "text", "The text."), Peer], BroadcastAsync)
-        {
-            IsRestricted = true,
-        },
+        Query("channels", ChannelsQuery.QueryName, "Shows the channels that the peer has joined, and how many it carries or keeps."),
+        new(
+            "broadcast",
+            "Sends a text to all peers of the network, or to the members of a channel.",
+            [new(TextSwitch, "text", "The text."), Channel, Peer],
+            BroadcastAsync) { IsRestricted = true },
         new(
             "strategy",
             "Switches the peer to another strategy.",
@@ -81,7 +94,10 @@ internal static class HyperTokenPalette
     private static async Task<object> TraceAsync(CommandInvocation invocation)
     {
         var status = await NetworkStatus.StartAsync(invocation.Peer).ConfigureAwait(false);
-        return TraceText.Of(await status.Tracer.TraceAsync(CancellationToken.None).ConfigureAwait(false));
+        var trace = invocation.ExactValueOf(ChannelSwitch) is { } channel
+            ? status.Tracer.TraceAsync(channel, CancellationToken.None)
+            : status.Tracer.TraceAsync(CancellationToken.None);
+        return TraceText.Of(await trace.ConfigureAwait(false));
     }
 
     private static async Task<object> BroadcastAsync(CommandInvocation invocation)
@@ -91,11 +107,23 @@ internal static class HyperTokenPalette
             throw new InspectionException($"There is no text. Write it after {TextSwitch}.");
 
         var peer = invocation.Peer;
+        var payload = Encoding.UTF8.GetBytes(text);
+        var timeout = peer.Sender.CapReachTimeout(ReachTimeout);
+        if (invocation.ExactValueOf(ChannelSwitch) is { } channel)
+            return await BroadcastInChannelAsync(peer, channel, new(LineType, payload, timeout)).ConfigureAwait(false);
 
-        // "line" is the message type under which the command-line tool broadcasts a line of text.
-        var reach = await peer.BroadcastAcknowledgedAsync("line", Encoding.UTF8.GetBytes(text), peer.Sender.CapReachTimeout(ReachTimeout))
-            .ConfigureAwait(false);
+        var reach = await peer.BroadcastAcknowledgedAsync(LineType, payload, timeout).ConfigureAwait(false);
         return new Reach(reach.Reached, reach.IsComplete);
+    }
+
+    private static async Task<ChannelReach> BroadcastInChannelAsync(HyperTokenPeer peer, string channel, AcknowledgedPublication line)
+    {
+        var seat = await OperatorSeat.JoinAsync(peer, channel, CancellationToken.None).ConfigureAwait(false);
+        await using (seat.ConfigureAwait(false))
+        {
+            var reach = await seat.PublishAsync(line).ConfigureAwait(false);
+            return new ChannelReach(reach.Reached, reach.IsComplete);
+        }
     }
 
     private static async Task<object> SwitchStrategyAsync(CommandInvocation invocation)
@@ -129,6 +157,8 @@ internal static class HyperTokenPalette
     }
 
     private sealed record Reach(long Reached, bool Everybody);
+
+    private sealed record ChannelReach(long MembersAndCarriers, bool Everybody);
 
     /// <param name="Left">The id of the peer that has left.</param>
     private sealed record Departed(string Left);

@@ -17,6 +17,9 @@ internal sealed record PaletteCommand(
     /// <summary>Whether the command changes state or shows a payload, and so needs <c>allow-changes</c>.</summary>
     public bool IsRestricted { get; init; }
 
+    /// <summary>A switch with which the command needs <c>allow-changes</c>, or null.</summary>
+    public string? RestrictedSwitch { get; init; }
+
     public static string SwitchedOff(string name) => $"'{name}' is switched off. To allow it, set hypertoken.cmd.allow-changes = on.";
 
     /// <summary>Runs the command, and returns the text that pbm prints.</summary>
@@ -24,11 +27,13 @@ internal sealed record PaletteCommand(
     {
         if (IsRestricted && !allowsChanges)
             return (SwitchedOff(Name), IsError: true);
+        if (RestrictedSwitch is not null && !allowsChanges && invocation.ExactValueOf(RestrictedSwitch) is not null)
+            return (SwitchedOff($"{Name} {RestrictedSwitch}"), IsError: true);
 
         try
         {
             var answer = await Run(invocation).ConfigureAwait(false);
-            var json = allowsChanges ? JsonSerializerOptions.Web : ViewFormat.JsonWithoutCauses;
+            var json = allowsChanges ? JsonSerializerOptions.Web : ViewFormat.PublicJson;
             var lines = answer is IEnumerable<string> text
                 ? text.Select(Printable.Of)
                 : AnswerView.Of(JsonSerializer.SerializeToElement(answer, answer.GetType(), json));

@@ -57,6 +57,40 @@ public sealed class ChangeTests
     }
 
     [Fact]
+    public async Task A_broadcast_in_a_channel_should_reach_its_members_also_at_the_peer_that_sends_it()
+    {
+        await using var pbm = new Terminal(Allowed);
+        var peers = await pbm.StartPeersAsync(3);
+        PeerChannel[] members = [await peers[0].JoinChannelAsync("table 7"), await peers[2].JoinChannelAsync("table 7")];
+
+        var answer = await pbm.TypeAsync("hypertoken broadcast -t closing -c \"table 7\" -p 00");
+
+        Assert.Equal("membersAndCarriers  1\neverybody           yes", answer);
+        foreach (var member in members)
+        {
+            var line = await member.ReadAsync<ReadOnlyMemory<byte>>("line").FirstAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(60));
+            Assert.Equal("closing"u8, line.Message.Span);
+        }
+
+        Assert.Contains("table 7", await pbm.TypeAsync("hypertoken channels -p 00"));
+        Assert.Contains("in the channel 'table 7'", await pbm.TypeAsync("hypertoken trace -c \"table 7\" -p 01"));
+        Assert.Matches("\njoined +0\n", await pbm.TypeAsync("hypertoken channels -p 01"));
+    }
+
+    [Fact]
+    public async Task By_default_a_channel_should_be_listed_without_its_name_and_not_be_joined_for_a_trace()
+    {
+        await using var pbm = new Terminal();
+        await (await pbm.StartPeersAsync(1))[0].JoinChannelAsync("poker");
+
+        var listed = await pbm.TypeAsync("hypertoken channels");
+
+        Assert.Contains("channels: 1", listed);
+        Assert.DoesNotContain("poker", listed);
+        Assert.StartsWith("'trace -c' is switched off", await pbm.FailAsync("hypertoken trace -c poker"));
+    }
+
+    [Fact]
     public async Task The_strategy_should_change()
     {
         await using var pbm = new Terminal(Allowed);

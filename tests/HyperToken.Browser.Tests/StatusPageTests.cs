@@ -48,6 +48,27 @@ public sealed class StatusPageTests(Browser browser) : PageTests(browser), IDisp
     }
 
     [BrowserFact]
+    public async Task Channels_should_be_counted_for_each_peer_and_their_names_should_need_the_token_and_stay_text()
+    {
+        var page = await OpenAsync();
+        var address = (await Relays[0].ReadyAsync()).GetProperty("address").GetString()!;
+        using var leaf = NodeProcess.StartOn(Browser.Machine, "subscribe", "--channel", "poker", "--join", address);
+        await ShowsAsync(page, "#channel-counts td:nth-child(-n+4):visible", "north", "0", "1", "1");
+
+        // The program joins no channel of its own.
+        await page.EvaluateAsync("""
+            const fetchReal = fetch;
+            window.fetch = async (query, options) => query !== 'channels' ? fetchReal(query, options) : Response.json({
+              joined: 1, channels: [{ name: options.headers && '<b>poker</b>', hash: '0badcafe', participants: 2 }] });
+            null
+            """);
+        await ShowsAsync(page, "#channels td:nth-child(-n+2):visible", "–", "0badcafe");
+        await page.Locator("#token:has-text('the names of channels') input").FillAsync(await AdminToken.OfAsync(Relays[0], Browser));
+        await page.ClickAsync("#token button");
+        await ShowsAsync(page, "#channels td:nth-child(-n+2):visible", "<b>poker</b>", "0badcafe");
+    }
+
+    [BrowserFact]
     public async Task An_idle_network_should_look_idle_and_a_button_should_trace_a_broadcast()
     {
         var page = await OpenAsync();

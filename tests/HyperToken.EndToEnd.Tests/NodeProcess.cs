@@ -14,6 +14,7 @@ internal sealed class NodeProcess : IDisposable
     private string _error = "";
     private readonly ConcurrentDictionary<string, int> _received = new();
     private readonly ConcurrentQueue<string> _linked = new();
+    private int _closedLinks;
     private int _messages;
     private int _otherRelays;
 
@@ -37,6 +38,9 @@ internal sealed class NodeProcess : IDisposable
 
     /// <summary>The ids of the peers to which it has or had a link.</summary>
     public IReadOnlyList<string> EverLinked => [.. _linked.Distinct()];
+
+    /// <summary>How many of its links have closed.</summary>
+    public int ClosedLinks => Volatile.Read(ref _closedLinks);
 
     /// <summary>Whether it has ended.</summary>
     public bool HasExited { get; private set; }
@@ -135,6 +139,13 @@ internal sealed class NodeProcess : IDisposable
         }
     }
 
+    private void OnLink(JsonElement link)
+    {
+        _linked.Enqueue(link.GetProperty("peer").GetString()!);
+        if (!link.GetProperty("isOpen").GetBoolean())
+            Interlocked.Increment(ref _closedLinks);
+    }
+
     private void Hear(string? line)
     {
         if (line is null)
@@ -153,7 +164,7 @@ internal sealed class NodeProcess : IDisposable
         else if (line.StartsWith("""{"event":"ready",""", StringComparison.Ordinal))
             _ready.TrySetResult(JsonDocument.Parse(line).RootElement);
         else if (line.StartsWith("""{"event":"link",""", StringComparison.Ordinal))
-            _linked.Enqueue(JsonDocument.Parse(line).RootElement.GetProperty("peer").GetString()!);
+            OnLink(JsonDocument.Parse(line).RootElement);
         else if (line.StartsWith("""{"event":"network",""", StringComparison.Ordinal))
             Volatile.Write(ref _otherRelays, JsonDocument.Parse(line).RootElement.GetProperty("relays").GetInt32());
         else if (line.StartsWith("""{"event":"joined",""", StringComparison.Ordinal))

@@ -28,6 +28,10 @@ public sealed class SlashCommandTests
     [InlineData("/send 1", "name a peer and a text")]
     [InlineData("/send 99 hello", "no live peer")]
     [InlineData("/claim coin17", "name a key and a text")]
+    [InlineData("/join poker", "name a channel and a number of peers")]
+    [InlineData("/join poker 3", "a whole number from 1 to 2")]
+    [InlineData("/leave poker 1", "no live peer is left")]
+    [InlineData("/channel poker", "'poker' has no live member")]
     [InlineData("/find", "name a key")]
     [InlineData("/kill", "as in /kill 30%")]
     [InlineData("/kill 30", "as in /kill 30%")]
@@ -194,7 +198,7 @@ public sealed class SlashCommandTests
 
         Assert.Equal(
             [
-                "/peers", "/table", "/links", "/roles", "/strategy", "/lookup", "/send",
+                "/peers", "/table", "/links", "/roles", "/strategy", "/lookup", "/send", "/join", "/leave", "/channel",
                 "/claim", "/find", "/kill", "/spawn", "/maintain", "/stats", "/help", "/quit",
             ],
             answer.Commands.Select(command => command.Usage.Split(' ')[0]));

@@ -80,7 +80,7 @@ public sealed class TrackedBroadcastTests
     {
         var broadcast = new TrackedBroadcast(startedPeerCount: 5);
         broadcast.RecordDelivery(4);
-        broadcast.ExcludePublisherAndLaterPeers(publisher: 0, firstLaterIndex: 3);
+        broadcast.ExpectOnly([0, 1, 2], publisher: 0);
         broadcast.OnPublished(Stopwatch.GetTimestamp(), expected: 2);
 
         Assert.False(broadcast.RecordDelivery(1));

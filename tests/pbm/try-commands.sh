@@ -94,6 +94,9 @@ try 'is named' "$relay" hypertoken delete -n nobody
 try 'found +yes' "$peer" hypertoken lookup -i "$(field relay ready id)"
 try 'reached' "$relay" hypertoken broadcast -t "several words"
 check "the whole text arrives" eventually has_printed peer '"text":"several words"'
+try 'joined +0' "$peer" hypertoken channels
+try 'alone in the channel' "$relay" hypertoken trace -c poker
+try 'membersAndCarriers +0' "$relay" hypertoken broadcast -t hello -c poker
 try "bans $id for 10 min" "$relay" hypertoken ban -i "${id:0:8}" -d 10m
 try 'bans: 1' "$relay" hypertoken bans
 try 'has ended its ban' "$relay" hypertoken undo-ban -i "$id"

@@ -8,6 +8,7 @@ using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Peer.Channels;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Wire;
 using HyperToken.Peers;
@@ -103,16 +104,12 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
 
     public void Send(Contact to, Frame frame)
     {
-        if (frame is BroadcastFrame payload)
+        if (frame.Payload is { } payload)
         {
             _blueprint.Observer?.ReportSent(payload);
             _protocols.OnSent(to, payload);
-            if (_publisher.TryCarry(to, payload))
+            if (frame is ChannelFrame scoped ? _channels.TryCarry(to, scoped) : _publisher.TryCarry(to, payload))
                 return;
-        }
-        else if (frame is ChannelFrame { Payload: not null } scoped && _channels.TryCarry(to, scoped))
-        {
-            return;
         }
 
         _links.Send(to, frame, _now);
@@ -128,7 +125,13 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
             _requestHandler.Deliver(body, hops);
     }
 
-    public void Signal(PeerSignal signal) => _signals.Add(signal);
+    public void Signal(PeerSignal signal)
+    {
+        if (signal is ChannelStatusAsked asked)
+            _protocols.OnChannelStatusAsked(new DeliveredMessage(asked.Body, asked.Hops, _frames.Current), asked.IsMember);
+        else
+            _signals.Add(signal);
+    }
 
     /// <summary>Restarts a child that crashes. A child that keeps crashing stops, which restarts this peer.</summary>
     protected override SupervisorStrategy SupervisorStrategy() =>

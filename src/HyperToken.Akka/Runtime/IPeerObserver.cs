@@ -4,8 +4,8 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Runtime;
 
 /// <summary>
-/// Observes a peer's broadcasts, for measurement only. It is called on the peer's actor, and for lost frames also on the threads of links,
-/// so it must be quick and thread-safe, and must not block. A frame with several messages is reported once for each.
+/// Observes a peer's broadcasts, also in channels, for measurement only. It is called on the peer's actor, and for lost frames also on the
+/// threads of links, so it must be quick and thread-safe. A frame with several messages is reported once for each.
 /// </summary>
 internal interface IPeerObserver
 {
@@ -22,6 +22,11 @@ internal interface IPeerObserver
 
     /// <summary>A broadcast frame that was reported as sent was lost, because its receiver was unreachable or too slow.</summary>
     void PayloadLost(MessageId id);
+
+    /// <summary>A frame of any kind was received.</summary>
+    void FrameReceived(Frame frame, int bytes)
+    {
+    }
 }
 
 /// <summary>Reports frames to an observer, message by message.</summary>
@@ -50,7 +55,7 @@ internal static class PeerObserverExtensions
     {
         if (observer is not null
             && FrameCodec.TryDecode(payload, int.MaxValue, out var frame) == FrameError.None
-            && frame is BroadcastFrame lost)
+            && frame!.Payload is { } lost)
             observer.ReportLost(lost);
     }
 

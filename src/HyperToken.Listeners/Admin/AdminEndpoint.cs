@@ -48,7 +48,7 @@ public sealed class AdminEndpoint : IDisposable
 
         // An application's query takes precedence over one of these that has its name.
         var byIsReplaceable = queries.ToLookup(
-            query => query is LogQuery or TopicsQuery or SubscriptionsQuery or LifeCycleQuery or BansQuery or ClaimsQuery);
+            query => query is LogQuery or TopicsQuery or SubscriptionsQuery or LifeCycleQuery or BansQuery or ClaimsQuery or ChannelsQuery);
         _queries = byIsReplaceable[false].ToDictionary(query => query.Name);
         foreach (var replaceable in byIsReplaceable[true])
             _queries.TryAdd(replaceable.Name, replaceable);
@@ -215,8 +215,10 @@ public sealed class AdminEndpoint : IDisposable
         var answer = query is SubscriptionsQuery subscriptions && SubscriptionVerb.Find(ArgumentIn(http)) is { } verb
             ? subscriptions.RunAsync(SubscriptionCommand.Of(verb, key => http.Request.Query[key].ToString()), http.RequestAborted)
             : query is IAdminCommand command ? command.RunAsync(http.Request.Query, http.RequestAborted)
+            : query is ITraceQuery trace && ArgumentIn(http) == ITraceQuery.ChannelArgument
+                ? trace.TraceChannelAsync(http.Request.Query[ITraceQuery.NameParameter].ToString(), http.RequestAborted)
             : query.AnswerAsync(ArgumentIn(http), http.RequestAborted);
-        return AdminResponse.Of(await answer.ConfigureAwait(false), HasToken(http) ? null : ViewFormat.JsonWithoutCauses);
+        return AdminResponse.Of(await answer.ConfigureAwait(false), HasToken(http) ? null : ViewFormat.PublicJson);
     }
 
     private bool IsChange(HttpContext http) => _queries.GetValueOrDefault(NameIn(http)) switch
@@ -225,10 +227,11 @@ public sealed class AdminEndpoint : IDisposable
         var query => query is IAdminCommand,
     };
 
-    /// <summary>Whether a request changes something, or shows payloads or the codes of rooms.</summary>
+    /// <summary>Whether a request changes something, joins a channel, or shows payloads or the codes of rooms.</summary>
     private bool NeedsToken(HttpContext http) => IsChange(http) || _queries.GetValueOrDefault(NameIn(http)) switch
     {
         SubscriptionsQuery => SubscriptionVerb.Find(ArgumentIn(http)) is { ShowsMessages: true },
+        ITraceQuery => ArgumentIn(http) == ITraceQuery.ChannelArgument,
         IQueryWithPrivateDetails => ArgumentIn(http).Length > 0,
         _ => false,
     };

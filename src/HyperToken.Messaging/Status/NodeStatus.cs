@@ -119,6 +119,9 @@ internal sealed record NodeStatus(string Name, string Version, string Role)
     /// <summary>Null if it has neither a validator nor a ban.</summary>
     internal ValidationStatus? Validation { get; init; }
 
+    /// <summary>Null if it has no part in any channel.</summary>
+    internal ChannelCounts? Channels { get; init; }
+
     /// <summary>Its problems, each with a remedy.</summary>
     internal IReadOnlyList<string> Troubles { get; init; } = [];
 
@@ -169,6 +172,7 @@ internal sealed record NodeStatus(string Name, string Version, string Role)
             DurableTopics = { DurableTopicStatus.Write(DurableTopics) },
             LifeCycle = LifeCycle is null ? null : LifeCycleStatus.Write(LifeCycle),
             Validation = Validation?.ToWire(),
+            Channels = Channels?.ToWire(),
             Troubles = { TruncateTroubles(Troubles) },
             Advice = { TruncateTroubles(Advice) },
             Secrets = { SecretFingerprints },
@@ -224,6 +228,7 @@ internal sealed record NodeStatus(string Name, string Version, string Role)
             DurableTopics = DurableTopicStatus.Read(wire.DurableTopics),
             LifeCycle = LifeCycleStatus.Read(wire.LifeCycle),
             Validation = ValidationStatus.Read(wire.Validation),
+            Channels = ChannelCounts.Read(wire.Channels),
             Troubles = [.. TruncateTroubles(wire.Troubles)],
             Advice = [.. TruncateTroubles(wire.Advice)],
             SecretFingerprints = [.. wire.Secrets.Take(MaxSecretFingerprints).Select(Truncate)],

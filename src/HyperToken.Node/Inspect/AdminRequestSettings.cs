@@ -13,7 +13,7 @@ internal sealed record AdminRequestSettings
     private static readonly string[] Queries =
     [
         "peer", "table", "links", "roles", "stats", "log", "topics", "subscriptions", "bans", "claims", "network", "cluster", "relay",
-        "trace", "lookup",
+        "channels", "trace", "lookup",
     ];
 
     /// <summary>The admin endpoint: the URL before <c>admin</c>, with a slash at the end.</summary>
@@ -52,11 +52,12 @@ internal sealed record AdminRequestSettings
     /// <summary>Turns the response into lines of text, unless <see cref="Json"/> is set.</summary>
     public Func<JsonElement, IEnumerable<string>> FormatResponse { get; init; } = AnswerView.Of;
 
-    /// <summary>The query's URL.</summary>
+    /// <summary>The query's URL. <see cref="Uri"/> may trim even an escaped space at its end, so a separator follows that.</summary>
     public Uri RequestUri => new(
         Endpoint,
         "admin" + (Query is null ? "" : $"/{Uri.EscapeDataString(Query)}") + (Argument is null ? "" : $"/{Uri.EscapeDataString(Argument)}")
-        + string.Concat(Parameters.Select((each, index) => $"{(index == 0 ? '?' : '&')}{each.Name}={Uri.EscapeDataString(each.Value)}")));
+        + string.Concat(Parameters.Select((each, index) => $"{(index == 0 ? '?' : '&')}{each.Name}={Uri.EscapeDataString(each.Value)}"))
+        + (Parameters is [.., { Value: [.., ' '] }] ? "&" : ""));
 
     /// <summary>
     /// Reads the words of <c>inspect</c>. If they begin with a query, as in <c>inspect topics orders</c>, it goes to

@@ -17,7 +17,7 @@ internal sealed class InspectCommand
 
     private readonly Argument<string?> _query = new("QUERY")
     {
-        Description = "peer, table, links, roles, stats, log, topics, bans, claims, network, cluster, relay or lookup; "
+        Description = "peer, table, links, roles, stats, log, topics, bans, claims, channels, network, cluster, relay or lookup; "
             + "without it, the process lists what it answers",
         Arity = ArgumentArity.ZeroOrOne,
     };

@@ -14,6 +14,7 @@ internal static class InspectHelp
           topics     the subscribers on all nodes; add a topic to see only its subscribers
           bans       the peers that it has banned, and for how much longer
           claims     how full its store of claims is; 'hypertoken claims' shows it as text
+          channels   the channels that it has joined, and how many it carries for leaves or is a keeper of
           network    all peers of the network; 'hypertoken status' shows it as a table
           trace      the way of one broadcast; 'hypertoken trace' shows it as a tree
           cluster    the members of its Akka cluster: status, roles, the leader, who is unreachable, and who has a peer

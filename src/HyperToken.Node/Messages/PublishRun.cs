@@ -1,12 +1,15 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization;
-using HyperToken.TopicHosts;
+using HyperToken.Actors;
+using HyperToken.FanOut;
 using HyperToken.Messaging.Payloads;
 using HyperToken.Node.Reporting;
 using HyperToken.Node.Streams;
+using HyperToken.Node.Transient;
 using HyperToken.Node.Up.Input;
 using HyperToken.Overlay.Peer;
 using HyperToken.Storage;
+using HyperToken.TopicHosts;
 
 namespace HyperToken.Node.Messages;
 
@@ -28,10 +31,16 @@ internal sealed class PublishRun(MessageFormatter format, string? text, EventWri
     private int _published;
     private ReachKnown? _lowestReach;
     private bool _hasFailed;
+    private ChannelSeat? _seat;
+
+    /// <summary>The name of the channel for the lines, or null for the whole network.</summary>
+    public string? Channel { get; init; }
 
     /// <returns>An <see cref="ExitCode"/>.</returns>
     public async Task<int> RunAsync(HyperTokenPeer peer, CancellationToken stop)
     {
+        await using var seat = await TransientPeer.JoinChannelAsync(peer, Channel, recipient: null, stop);
+        _seat = seat;
         var write = format.CreateWriter(peer.Extension.System);
         await foreach (var next in ReadTextsAsync(peer, stop))
         {
@@ -53,7 +62,12 @@ internal sealed class PublishRun(MessageFormatter format, string? text, EventWri
 
         stop.ThrowIfCancellationRequested();
         if (_published > 0 || !_hasFailed)
-            output.Report(new PublishedEvent(_published, format.Topic, _lowestReach?.Reached ?? 0, _lowestReach?.IsComplete ?? true));
+        {
+            output.Report(new PublishedEvent(_published, format.Topic, _lowestReach?.Reached ?? 0, _lowestReach?.IsComplete ?? true)
+            {
+                Channel = Channel,
+            });
+        }
 
         return _hasFailed ? ExitCode.Failure : ExitCode.Success;
     }
@@ -73,6 +87,9 @@ internal sealed class PublishRun(MessageFormatter format, string? text, EventWri
 
     private async Task<ReachKnown> PublishAsync(HyperTokenPeer peer, byte[] payload)
     {
+        var timeout = peer.Sender.CapReachTimeout(CountTimeout);
+        if (_seat is not null)
+            return await PublishInChannelAsync(_seat, new AcknowledgedPublication(format.BroadcastType, payload, timeout));
         if (format.Topic is not { } topic || peer.Node.Routes.Of(topic).Durable is not { } durable)
             return await BroadcastAsync();
 
@@ -80,8 +97,16 @@ internal sealed class PublishRun(MessageFormatter format, string? text, EventWri
         return await DurablePublication.CountAsync(
             durable, own, BroadcastAsync, new PublishCounts(), publication => peer.Log.PublishAsync(publication, peer.Node));
 
-        Task<ReachKnown> BroadcastAsync() =>
-            peer.BroadcastAcknowledgedAsync(format.BroadcastType, payload, peer.Sender.CapReachTimeout(CountTimeout));
+        Task<ReachKnown> BroadcastAsync() => peer.BroadcastAcknowledgedAsync(format.BroadcastType, payload, timeout);
+    }
+
+    /// <summary>This leaf's carrier has every message, even in an empty channel. So it alone counts only if it is a member.</summary>
+    private static async Task<ReachKnown> PublishInChannelAsync(ChannelSeat seat, AcknowledgedPublication publication)
+    {
+        var reach = await seat.PublishAsync(publication);
+        return reach.Reached != 1 || (await seat.ListMembersAsync(CancellationToken.None)).IsCarrierMember
+            ? reach
+            : reach with { Reached = 0 };
     }
 
     private async Task FinishOldestAsync(CancellationToken stop)
@@ -92,7 +117,7 @@ internal sealed class PublishRun(MessageFormatter format, string? text, EventWri
             var reach = await counting.WaitAsync(stop);
             if (reach.Reached == 0)
             {
-                Fail($"no other peer is known to have message {number}.");
+                Fail($"no other {(Channel is null ? "peer" : $"member of the channel '{Channel}'")} is known to have message {number}.");
                 return;
             }
 
@@ -126,10 +151,15 @@ internal sealed record PublishedEvent(
     int Messages, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Topic, long Peers, bool IsCounted)
     : ProgramEvent("published")
 {
+    /// <summary>The name of their channel, or null. <see cref="Peers"/> then counts its members and its carriers.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Channel { get; init; }
+
     public override IEnumerable<string> ToLines()
     {
         var what = Topic is null ? NumberFormatter.Count(Messages, "line") : $"{NumberFormatter.Count(Messages, "message")} for {Topic}";
         var peers = NumberFormatter.Count(int.CreateSaturating(Peers), "peer");
-        return [Messages == 0 ? "the input has no line to publish" : $"{what} reached {(IsCounted ? "" : "at least ")}{peers}"];
+        var where = Channel is null ? "" : $" in the channel '{Channel}', carriers included";
+        return [Messages == 0 ? "the input has no line to publish" : $"{what} reached {(IsCounted ? "" : "at least ")}{peers}{where}"];
     }
 }

@@ -18,6 +18,7 @@ internal sealed class PublishVerb
         The command joins as a leaf, by default through {{PeerCommand.DefaultListen}}, and leaves when other peers have each message.
         It counts the peers that have a message, whether or not they subscribe to it.
         A message for a topic is a string, or with --type a JSON object. A durable topic must accept it, as from a member.
+        With --channel, it succeeds only if another member has each line. Its count includes the carriers, which stand in for leaves.
 
         {{JoinOptions.Help}}
 
@@ -30,6 +31,8 @@ internal sealed class PublishVerb
           A line, as if typed into 'hypertoken peer', and each line of a file:
             hypertoken publish hello
             hypertoken publish --join wss://relay.example < lines.txt
+          A line for the members of a channel:
+            hypertoken publish --channel poker "I fold"
           A string for a topic, and each line of a file:
             hypertoken publish greetings hello
             hypertoken publish greetings - < lines.txt
@@ -52,6 +55,7 @@ internal sealed class PublishVerb
         HelpName = "TYPE",
     };
 
+    private readonly Option<string?> _channel = ChannelOption.Create("Broadcast the lines only to the members of this channel");
     private readonly TransientPeerOptions _options = new(PeerCommand.DefaultListen);
 
     private PublishVerb()
@@ -63,7 +67,7 @@ internal sealed class PublishVerb
         var verb = new PublishVerb();
         var command = new Command("publish", "Broadcasts a line or publishes to a topic, and exits when other peers have the message.")
         {
-            verb._words, verb._type,
+            verb._words, verb._type, verb._channel,
         };
         verb._options.AddTo(command);
         command.Validators.Add(verb.RefuseUnknownOption);
@@ -72,8 +76,10 @@ internal sealed class PublishVerb
         return command;
     }
 
-    private static string? FindMistake(MessageFormatter format, string? text) => format switch
+    private static string? FindMistake(MessageFormatter format, string? channel, string? text) => format switch
     {
+        { Topic: not null } when channel is not null => "--channel takes one text and no topic; put a text of several words in quotes",
+        { ObjectType: not null } when channel is not null => "--type is for topics, and a channel has none",
         { Topic: null, ObjectType: not null } => "--type needs a topic",
         { Topic: "" } => "the topic is empty",
         { Topic: { } topic } when TopicOrPattern.HasWildcard(topic) => $"'{topic}' is a pattern; name one topic",
@@ -96,14 +102,15 @@ internal sealed class PublishVerb
         var topic = words is [var first, _] ? first : null;
         var text = words is [.., not StandardInput and var last] ? last : null;
         var format = new MessageFormatter(topic, parsed.GetValue(_type));
-        if (FindMistake(format, text) is { } mistake)
+        var channel = parsed.GetValue(_channel);
+        if (FindMistake(format, channel, text) is { } mistake)
             throw new UsageException($"{Printable.Of(mistake)}; see 'hypertoken publish --help'.");
 
         var error = parsed.InvocationConfiguration.Error;
-        if (Console.IsInputRedirected && topic is null && text is not null && !text.Contains(' '))
+        if (Console.IsInputRedirected && topic is null && channel is null && text is not null && !text.Contains(' '))
             await error.WriteLineAsync(Printable.Of(InputIgnoredWarning(text)));
 
-        var run = new PublishRun(format, text, _options.OpenOutput(parsed), error);
+        var run = new PublishRun(format, text, _options.OpenOutput(parsed), error) { Channel = channel };
         var peer = _options.ReadPeer(parsed);
         using var signals = new StopSignals(cancellation);
         return await peer.RunAsync(joined => run.RunAsync(joined, signals.Token), error, signals.Token);

@@ -4,7 +4,9 @@ using HyperToken.Messaging.Topics;
 using HyperToken.Node.Peer;
 using HyperToken.Node.Reporting;
 using HyperToken.Node.Transient;
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Peers;
+using HyperToken.Runtime;
 
 namespace HyperToken.Node.Messages;
 
@@ -13,7 +15,7 @@ namespace HyperToken.Node.Messages;
 /// <param name="count">The number of messages after which the run ends, or null.</param>
 /// <param name="output">Standard output.</param>
 /// <param name="error">Standard error.</param>
-internal sealed class SubscribeRun(Registration? topic, int? count, EventWriter output, TextWriter error) : IReceiver
+internal sealed class SubscribeRun(Registration? topic, int? count, EventWriter output, TextWriter error) : IReceiver, IRecipient
 {
     private const long MaxQueuedBytes = 64 << 20;
 
@@ -25,14 +27,22 @@ internal sealed class SubscribeRun(Registration? topic, int? count, EventWriter 
     private long _dropped;
     private volatile bool _hasLostMessages;
 
+    /// <summary>The name of the channel to read, or null for the whole network.</summary>
+    public string? ChannelName { get; init; }
+
+    long IRecipient.BacklogBytes => Interlocked.Read(ref _queuedBytes);
+
     /// <returns>An <see cref="ExitCode"/>.</returns>
     public async Task<int> RunAsync(HyperTokenPeer peer, CancellationToken stop)
     {
-        await using var broadcasts = await peer.SubscribeAsync(OnPeerEvent);
+        await using var broadcasts = ChannelName is null
+            ? await peer.SubscribeAsync(OnPeerEvent)
+            : await TransientPeer.JoinChannelAsync(peer, ChannelName, this, stop);
         if (topic is { } registration)
             await SubscribeAsync(peer, registration);
 
-        await error.WriteLineAsync(Printable.Of($"subscribed to {topic?.Name ?? "lines"}"));
+        var subject = ChannelName is null ? topic?.Name ?? "lines" : $"the channel '{ChannelName}'";
+        await error.WriteLineAsync(Printable.Of($"subscribed to {subject}"));
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stop, peer.Stopped);
         await PrintAsync(end.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (peer.Stopped.IsCancellationRequested)
@@ -57,12 +67,25 @@ internal sealed class SubscribeRun(Registration? topic, int? count, EventWriter 
                 Enqueue(PeerMessageEvent.Of(body, hops), body.Payload.Length);
                 break;
             case MessagesMissed missed:
-                ReportLoss($"{missed.Count} of the network's broadcasts were missed, because this process was too slow or cut off.");
+                var scope = ChannelName is null ? "network" : "channel";
+                ReportLoss($"{missed.Count} of the {scope}'s broadcasts were missed, because this process was too slow or cut off.");
                 break;
             case MessagesPossiblyMissed gap:
                 ReportLoss($"messages from {gap.From:u} to {gap.To:u} may be missing, because this process was asleep or cut off.");
                 break;
         }
+    }
+
+    void IRecipient.Deliver(EnvelopeBody body, int hops) => Enqueue(PeerMessageEvent.Of(body, hops), body.Payload.Length);
+
+    void IRecipient.Tell(IPeerEvent peerEvent) => OnPeerEvent(peerEvent);
+
+    void IRecipient.Flush()
+    {
+    }
+
+    void IRecipient.End()
+    {
     }
 
     private async Task SubscribeAsync(HyperTokenPeer peer, Registration registration)

@@ -26,6 +26,7 @@ internal sealed class SubscribeVerb
         Examples:
           hypertoken subscribe
           hypertoken subscribe greetings --count 1
+          hypertoken subscribe --channel poker
           hypertoken subscribe "invoices.>" --json \
             --join wss://shop.example --secret-file secret
 
@@ -38,6 +39,7 @@ internal sealed class SubscribeVerb
     };
 
     private readonly Option<int?> _count = NumberOption.Of("--count", "Exit after N messages", min: 1, int.MaxValue);
+    private readonly Option<string?> _channel = ChannelOption.Create("Join this channel, and print only its broadcasts");
     private readonly TransientPeerOptions _options = new(PeerCommand.DefaultListen);
 
     private SubscribeVerb()
@@ -49,7 +51,7 @@ internal sealed class SubscribeVerb
         var verb = new SubscribeVerb();
         var command = new Command("subscribe", "Prints the lines that peers broadcast, or the messages of a topic.")
         {
-            verb._topic, verb._count,
+            verb._topic, verb._channel, verb._count,
         };
         verb._options.AddTo(command);
         command.SetAction(verb.RunAsync);
@@ -69,7 +71,12 @@ internal sealed class SubscribeVerb
     private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellation)
     {
         var error = parsed.InvocationConfiguration.Error;
-        var run = new SubscribeRun(RegistrationOf(parsed.GetValue(_topic)), parsed.GetValue(_count), _options.OpenOutput(parsed), error);
+        var topic = RegistrationOf(parsed.GetValue(_topic));
+        var channel = parsed.GetValue(_channel);
+        if (topic is not null && channel is not null)
+            throw new UsageException("a channel has no topics; give either TOPIC or --channel.");
+
+        var run = new SubscribeRun(topic, parsed.GetValue(_count), _options.OpenOutput(parsed), error) { ChannelName = channel };
         var peer = _options.ReadPeer(parsed);
         using var signals = StopSignals.IncludingClosedOutput(cancellation);
         return await peer.RunAsync(joined => run.RunAsync(joined, signals.Token), error, signals.Token);

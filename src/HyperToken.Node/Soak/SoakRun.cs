@@ -100,7 +100,7 @@ internal sealed class SoakRun
                 _samples.Add(SoakSample.CollectGarbageAndMeasure(await network.InspectAsync(stop)));
             }
 
-            await window.PublishAsync(network.RandomPeer(), $"line {line}", network.LivePeers, stop);
+            await window.PublishAsync(new Audience(network.RandomPeer(), network.LivePeers, Channel: null), $"line {line}", stop);
             await timer.WaitForNextTickAsync(stop);
         }
 

@@ -30,6 +30,7 @@ internal static class StatusText
     private static readonly string[] RoomColumns = ["room", "members", "here", "state", "kept for"];
     private static readonly string[] UnattendedColumns = ["unattended", "topic", "behind", "delay", "failing", "parked"];
     private static readonly string[] ValidatorColumns = ["validator at", "rejected", "muted", "undecided"];
+    private static readonly string[] ChannelColumns = ["channels at", "joined", "carried", "kept", "memory"];
     private static readonly string[] BanColumns = ["banned", "name", "by", "time left"];
 
     private static readonly string[] DurableColumns =
@@ -72,6 +73,7 @@ internal static class StatusText
             .Concat(durable.Count == 0 ? [] : ["", .. Table([DurableColumns, .. durable.Select(Row)], textColumns: 3)])
             .Concat(Subscriptions(network.Nodes))
             .Concat(SubscriptionsWithoutSubscriber(network.Nodes))
+            .Concat(Channels(network.Nodes))
             .Concat(Validators(network.Nodes))
             .Concat(Bans(network.Nodes)))
             yield return line;
@@ -220,6 +222,12 @@ internal static class StatusText
         return rows.Length == 0 ? [] : ["", .. Table([UnattendedColumns, .. rows], textColumns: 2), .. omission];
     }
 
+    private static IEnumerable<string> Channels(IReadOnlyList<NodeView> nodes)
+    {
+        string[][] rows = [.. nodes.Where(node => node.Channels is not null).Select(node => Row(node.Channels!, node))];
+        return rows.Length == 0 ? [] : ["", .. Table([ChannelColumns, .. rows], textColumns: 1)];
+    }
+
     private static IEnumerable<string> Validators(IReadOnlyList<NodeView> nodes)
     {
         string[][] rows = [.. nodes.Where(node => node.Validator is not null).Select(node => Row(node.Validator!, node))];
@@ -352,6 +360,12 @@ internal static class StatusText
         FormatDuration(TimeSpan.FromMilliseconds(subscription.DelayMs)),
         Text($"{subscription.Failing}"),
         Text($"{subscription.Parked}"),
+    ];
+
+    private static string[] Row(ChannelCounts counts, NodeView node) =>
+    [
+        Printable.Of(node.Name), Text($"{counts.Joined}"), Text($"{counts.Carried}"), Text($"{counts.Kept}"),
+        NumberFormatter.Bytes(counts.Bytes),
     ];
 
     private static string[] Row(ValidatorCounts counts, NodeView node) =>

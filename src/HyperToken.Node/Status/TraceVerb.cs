@@ -19,6 +19,9 @@ internal static class TraceVerb
           arrived   the time since the broadcast began, by that peer's clock; ~ marks an estimate
           this hop  the time since it arrived at the peer above
 
+        With --channel, the process is a member of that channel for the time of the trace, which needs the admin token.
+        The count then includes the carriers: supernodes that stand in for their leaves, and are marked in the tree.
+
         Exit code:
           0  the process answered
           1  it did not; one line on standard error says why
@@ -28,13 +31,18 @@ internal static class TraceVerb
           hypertoken up --admin
           hypertoken trace
           hypertoken trace 127.0.0.1:9100 --json
+          hypertoken trace --channel poker
         """;
 
     public static Command Create()
     {
         var requestOptions = new AdminRequestOptions();
         var url = AdminRequestOptions.Url();
-        var command = new Command(TraceQuery.QueryName, "Sends one broadcast, and shows its tree with the time of each hop.") { url };
+        var channel = ChannelOption.Create("Trace a broadcast in this channel, instead of one for the whole network");
+        var command = new Command(TraceQuery.QueryName, "Sends one broadcast, and shows its tree with the time of each hop.")
+        {
+            url, channel,
+        };
         requestOptions.AddTo(command);
         command.SetAction(async (parsed, cancellation) =>
         {
@@ -44,6 +52,9 @@ internal static class TraceVerb
                 ActionDescription = "trace a broadcast",
                 FormatResponse = answer => Format(answer, showsIds: Terminal.Shows(parsed.InvocationConfiguration.Output)),
             };
+            if (parsed.GetValue(channel) is { } name)
+                settings = InChannel(settings, name);
+
             using var signals = StopSignals.IncludingClosedOutput(cancellation);
             return await new AdminRequestRun(settings, parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error)
                 .RunAsync(signals.Token);
@@ -61,6 +72,12 @@ internal static class TraceVerb
 
         return TraceText.Of(trace).Select(Printable.Of);
     }
+
+    private static AdminRequestSettings InChannel(AdminRequestSettings settings, string name) => settings with
+    {
+        Argument = ITraceQuery.ChannelArgument,
+        Parameters = [(ITraceQuery.NameParameter, name)],
+    };
 
     /// <summary>A peer that has not reported is already named by its id.</summary>
     private static TraceHopView WithId(TraceHopView hop) =>

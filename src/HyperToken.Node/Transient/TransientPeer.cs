@@ -1,6 +1,9 @@
 using Akka.Actor;
 using Akka.Configuration;
+using HyperToken.Actors;
+using HyperToken.Node.Reporting;
 using HyperToken.Overlay.Identity;
+using HyperToken.Runtime;
 using HyperToken.Seeds;
 
 namespace HyperToken.Node.Transient;
@@ -28,6 +31,20 @@ internal sealed class TransientPeer(SeedOptions seeds, Config config)
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
             return ExitCode.Interrupted;
+        }
+    }
+
+    /// <summary>Joins the channel of <c>--channel</c>. Returns null if there is none.</summary>
+    public static async Task<ChannelSeat?> JoinChannelAsync(
+        HyperTokenPeer peer, string? name, IRecipient? recipient, CancellationToken stop)
+    {
+        try
+        {
+            return name is null ? null : await peer.Channels.JoinForOperatorAsync(name, recipient, stop);
+        }
+        catch (PeerBusyException refused)
+        {
+            throw new NetworkUnavailableException($"the channel cannot be joined: {Printable.Of(refused.Message)}");
         }
     }
 

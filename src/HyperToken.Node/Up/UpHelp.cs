@@ -8,7 +8,7 @@ internal static class UpHelp
 {
     public static string Text => $"""
         Input:
-          Each line is broadcast by a random peer. Up to {BroadcastWindow.Size} broadcasts run at a time.
+          Each line is broadcast by a random peer, or after /channel by a member. Up to {BroadcastWindow.Size} broadcasts run at a time.
           A broadcast is reported when all other peers have received it, or after {BroadcastWindow.DeliveryTimeout.TotalSeconds:0} s.
           A line that begins with / is a command. It waits until the broadcasts before it are reported, unless it ends in 'now'.
 

@@ -122,9 +122,7 @@ internal sealed class UpNetwork : IAsyncDisposable
     /// <param name="stop">Cancelled when the run should end.</param>
     public async Task<UpPeer[]> KillAsync(IEnumerable<UpPeer> candidates, int count, bool isSilent, CancellationToken stop)
     {
-        UpPeer[] victims = [.. candidates.Where(peer => !_tracker.IsPublishing(peer.Index))];
-        _random.Shuffle(victims.AsSpan());
-        victims = victims[..Math.Min(count, victims.Length)];
+        var victims = Choose(candidates.Where(peer => !_tracker.IsPublishing(peer.Index)), count);
         _livePeers = [.. _livePeers.Except(victims)];
         LastKilled = [.. victims.Select(PeerDot.OfKilled)];
 
@@ -139,6 +137,14 @@ internal sealed class UpNetwork : IAsyncDisposable
         }, stop);
         _tracker.OnKilled(victims.Select(victim => victim.Index));
         return victims;
+    }
+
+    /// <summary>Returns this many of the candidates at random, or all if there are fewer.</summary>
+    public UpPeer[] Choose(IEnumerable<UpPeer> candidates, int count)
+    {
+        UpPeer[] all = [.. candidates];
+        _random.Shuffle(all.AsSpan());
+        return all[..Math.Min(count, all.Length)];
     }
 
     /// <summary>A random live peer; not the excluded one, unless there is no other.</summary>

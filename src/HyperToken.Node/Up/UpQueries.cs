@@ -12,7 +12,7 @@ internal static class UpQueries
         new Peers(network),
         network.Picture!,
         new WholeNetworkQuery("network", "all peers, as they answer the first live one", status => new NetworkQuery(status), network),
-        new WholeNetworkQuery(TraceQuery.QueryName, TraceQuery.Description, status => new TraceQuery(new NetworkQuery(status)), network),
+        new Trace(network),
 
         // The peers of a run have no subscriptions.
         .. PeerQueries.Of(network.LivePeers[0].Peer).Where(query => query is not SubscriptionsQuery)
@@ -66,7 +66,7 @@ internal static class UpQueries
     }
 
     /// <summary>Peers begin to answer status requests only when one comes, so that other runs do not pay for an actor each.</summary>
-    private sealed class WholeNetworkQuery(string name, string does, Func<NetworkStatus, IInspectionQuery> create, UpNetwork network)
+    private class WholeNetworkQuery(string name, string does, Func<NetworkStatus, IInspectionQuery> create, UpNetwork network)
         : IInspectionQuery
     {
         public string Name => name;
@@ -75,11 +75,20 @@ internal static class UpQueries
 
         public bool AsksOthers => true;
 
-        public async Task<object> AnswerAsync(string argument, CancellationToken stop)
-        {
-            var statuses = await UpNetwork.ForEachAsync(network.LivePeers, peer => peer.StartStatusAsync(), stop);
-            return await create(statuses[0]).AnswerAsync(argument, stop);
-        }
+        public async Task<object> AnswerAsync(string argument, CancellationToken stop) =>
+            await create(await StartStatusesAsync(stop)).AnswerAsync(argument, stop);
+
+        /// <summary>Returns the status of the first live peer.</summary>
+        protected async Task<NetworkStatus> StartStatusesAsync(CancellationToken stop) =>
+            (await UpNetwork.ForEachAsync(network.LivePeers, peer => peer.StartStatusAsync(), stop))[0];
+    }
+
+    private sealed class Trace(UpNetwork network)
+        : WholeNetworkQuery(TraceQuery.QueryName, TraceQuery.Description, status => new TraceQuery(new NetworkQuery(status)), network),
+            ITraceQuery
+    {
+        public async Task<object> TraceChannelAsync(string channel, CancellationToken stop) =>
+            await (await StartStatusesAsync(stop)).Tracer.TraceAsync(channel, stop);
     }
 
     /// <summary>Lists all peers. Querying every peer is expensive, so it sets <c>AsksOthers</c> to be rate-limited.</summary>

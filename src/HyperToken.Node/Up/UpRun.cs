@@ -96,7 +96,8 @@ internal sealed class UpRun
     private async Task WorkAsync(UpNetwork network, CancellationToken stop)
     {
         using var window = new BroadcastWindow(_tracker, _totals, Report) { Picture = network.Picture };
-        var commands = new SlashCommands(new SlashContext(network, _totals));
+        var context = new SlashContext(network, _totals);
+        var commands = new SlashCommands(context);
         var concurrentCommand = Task.CompletedTask;
         var quit = false;
         try
@@ -105,7 +106,11 @@ internal sealed class UpRun
             {
                 if (!line.StartsWith('/'))
                 {
-                    await window.PublishAsync(network.RandomPeer(), line, network.LivePeers, stop);
+                    if (context.Channels.ChooseAudience() is { } audience)
+                        await window.PublishAsync(audience, line, stop);
+                    else
+                        Report(new ErrorEvent($"a line was not broadcast: the channel '{context.Channels.Current}' has no live member"));
+
                     continue;
                 }
 

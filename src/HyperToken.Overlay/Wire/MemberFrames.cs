@@ -57,10 +57,15 @@ internal sealed record MemberListFrame(IReadOnlyList<PeerId> Members, bool IsPar
 {
     public const int MaxMembers = 64;
 
+    /// <summary>Tells a leaf that its carrier has joined too, if only for a relay's pages.</summary>
+    public bool IsSenderMember { get; init; }
+
     public override FrameKind Kind => FrameKind.MemberList;
 
     public static Frame? FromMessage(MemberList message) =>
-        IdList.TryRead(message.Members, MaxMembers) is { } members ? new MemberListFrame(members, message.IsPartial) : null;
+        IdList.TryRead(message.Members, MaxMembers) is { } members
+            ? new MemberListFrame(members, message.IsPartial) { IsSenderMember = message.IsSenderMember }
+            : null;
 
-    public MemberList ToMessage() => new() { Members = { IdList.Write(Members) }, IsPartial = IsPartial };
+    public MemberList ToMessage() => new() { Members = { IdList.Write(Members) }, IsPartial = IsPartial, IsSenderMember = IsSenderMember };
 }

@@ -13,7 +13,7 @@ public sealed class PeerQueriesTests : LiveTestKit
         Assert.Equal(
             [
                 "peer", "table", "links", "roles", "stats", "lookup ID", "log", "topics [TOPIC]", "subscriptions", "lifecycle", "bans",
-                "claims",
+                "claims", "channels",
             ],
             queries.Select(query => $"{query.Name} {query.Argument}".TrimEnd()));
         Assert.Equal(["lookup", "topics", "subscriptions"], queries.Where(query => query.AsksOthers).Select(query => query.Name));
@@ -29,6 +29,7 @@ public sealed class PeerQueriesTests : LiveTestKit
     [InlineData("log", "id nodeName isNameTaken fileBytes fileFailure subscriptions counters unattended troubles keepForMs keepBytes")]
     [InlineData("subscriptions", "id subscriptions more silentNodes")]
     [InlineData("bans", "id bans")]
+    [InlineData("channels", "id joined carried kept bytes channels")]
     [InlineData("lookup", "target from found queries rounds failures exhausted ms closest")]
     public async Task An_answer_is_a_record_with_just_these_fields(string name, string fields)
     {

@@ -10,6 +10,7 @@ internal static class Program
         [nameof(BusyLeaves), .. var seeds] => BusyLeaves.RunAsync(seeds),
         [nameof(UnequalPublisher), var seed, var listen, var kind] => UnequalPublisher.RunAsync(seed, listen, kind),
         [nameof(ValidatingPeer), var seed] => ValidatingPeer.RunAsync(seed),
+        [nameof(ChannelMember), var seed, var name] => ChannelMember.RunAsync(seed, name),
         _ => throw new ArgumentException($"No such application: {string.Join(' ', arguments)}"),
     };
 }

@@ -47,7 +47,7 @@ public sealed class AdminServerTests : IAsyncLifetime
         Assert.Equal(
             [
                 "peer", "table", "links", "roles", "stats", "lookup", "network", "echo", "log", "topics", "subscriptions", "lifecycle",
-                "bans", "claims", "trace",
+                "bans", "claims", "channels", "trace",
             ],
             queries.Select(query => query.GetProperty("name").GetString()));
         Assert.Equal("ID", queries[5].GetProperty("argument").GetString());
@@ -60,6 +60,7 @@ public sealed class AdminServerTests : IAsyncLifetime
     [InlineData("bans")]
     [InlineData("ban")]
     [InlineData("claims")]
+    [InlineData("channels")]
     public async Task An_application_keeps_its_own_question_of_a_name_that_peers_got_later(string name)
     {
         await using var server = await AdminServer.StartAsync(AdminSettings.Parse("127.0.0.1:0"), _peers[1], TestQuery.Echo(name));

@@ -16,7 +16,7 @@ internal sealed class PeerChannels(PeerBlueprint blueprint, PeerRequester reques
         string name, Func<EnvelopeBody, CancellationToken, ValueTask<MessageVerdict>>? validator, CancellationToken stop)
     {
         var timeout = blueprint.Settings.Peer.Broadcast.Validation.Timeout;
-        var seat = new ChannelSeat(Require(name), isApplication: true, requester, Refusal)
+        var seat = new ChannelSeat(Require(name), SeatKind.Application, requester, Refusal)
         {
             Subscribers = new Subscribers(blueprint.Subscribers) { Unread = new UnreadMessages() },
             Validator = validator is null
@@ -28,10 +28,20 @@ internal sealed class PeerChannels(PeerBlueprint blueprint, PeerRequester reques
 
     /// <summary>Joins a channel for a relay's pages. The peer's actor calls the recipient from the start of the join on.</summary>
     /// <inheritdoc cref="JoinAsync(string, Func{EnvelopeBody, CancellationToken, ValueTask{MessageVerdict}}?, CancellationToken)"/>
-    public Task<ChannelSeat> JoinForPagesAsync(string name, IRecipient recipient, CancellationToken stop)
+    public Task<ChannelSeat> JoinForPagesAsync(string name, IRecipient recipient, CancellationToken stop) =>
+        JoinAsync(name, SeatKind.Relay, recipient, stop);
+
+    /// <summary>Joins a channel for an operator's command, whether or not this peer is in it already.</summary>
+    /// <inheritdoc cref="JoinAsync(string, Func{EnvelopeBody, CancellationToken, ValueTask{MessageVerdict}}?, CancellationToken)"/>
+    public Task<ChannelSeat> JoinForOperatorAsync(string name, IRecipient? recipient, CancellationToken stop) =>
+        JoinAsync(name, SeatKind.Operator, recipient, stop);
+
+    private Task<ChannelSeat> JoinAsync(string name, SeatKind kind, IRecipient? recipient, CancellationToken stop)
     {
-        var seat = new ChannelSeat(Require(name), isApplication: false, requester, Refusal) { Subscribers = new(blueprint.Subscribers) };
-        seat.Subscribers.Add(recipient);
+        var seat = new ChannelSeat(Require(name), kind, requester, Refusal) { Subscribers = new(blueprint.Subscribers) };
+        if (recipient is not null)
+            seat.Subscribers.Add(recipient);
+
         return JoinAsync(seat, stop);
     }
 

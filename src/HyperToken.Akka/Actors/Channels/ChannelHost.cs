@@ -185,10 +185,17 @@ internal sealed class ChannelHost : IPeerProtocol
 
     void IPeerProtocol.OnOwnBroadcast(Publication publication)
     {
+        if (publication.Token is not ChannelSeat author)
+            return;
+
         Published++;
-        if (Seats.Count > 1 && publication.NumberedMessage is { } message)
-            Deliver(message, hops: 1, except: (ChannelSeat?)publication.Token);
+        if (Seats.Count > 1)
+            Deliver(publication.NumberedMessage ?? Unnumbered(publication), hops: 1, except: author);
     }
+
+    /// <summary>The outbox does not tell the number of an acknowledged broadcast.</summary>
+    private EnvelopeBody Unnumbered(Publication publication) =>
+        new(_blueprint.Self.Id, Incarnation: 0, Sequence: 0, _blueprint.Clock.Now.Micros, publication.Type, publication.Payload);
 
     private void StartPublisher()
     {

@@ -174,11 +174,11 @@ internal sealed class ChannelProtocol(PeerBlueprint blueprint) : IPeerProtocol
         var limits = blueprint.Settings.Peer.Channels;
         if (_hasLeft)
             return new PeerUnavailableException("The peer has left its network.");
-        if (host?.Seats.Exists(other => other.IsApplication == seat.IsApplication) == true)
+        if (seat.Kind != SeatKind.Operator && host?.Seats.Exists(other => other.Kind == seat.Kind) == true)
             return new InvalidOperationException($"This peer is in the channel '{seat.Name}' already. Use that, or leave it first.");
         if (seat.IsApplication && _applicationSeats >= limits.MaxJoined)
             return new PeerBusyException($"The peer is in {limits.MaxJoined} channels. Leave one or raise hypertoken.channels.max-joined.");
-        if (!seat.IsApplication && _relaySeats >= limits.MaxCarried)
+        if (seat.Kind == SeatKind.Relay && _relaySeats >= limits.MaxCarried)
             return new PeerBusyException($"This relay carries {limits.MaxCarried} channels. Raise hypertoken.channels.max-carried.");
 
         return null;
@@ -188,7 +188,7 @@ internal sealed class ChannelProtocol(PeerBlueprint blueprint) : IPeerProtocol
     {
         if (seat.IsApplication)
             _applicationSeats += change;
-        else
+        else if (seat.Kind == SeatKind.Relay)
             _relaySeats += change;
     }
 
@@ -250,6 +250,7 @@ internal sealed class ChannelProtocol(PeerBlueprint blueprint) : IPeerProtocol
         switch (signal)
         {
             case ChannelDelivery delivery:
+                Observe(delivery);
                 host.Deliver(delivery.Body, delivery.Hops);
                 break;
             case ChannelJoined:
@@ -276,6 +277,13 @@ internal sealed class ChannelProtocol(PeerBlueprint blueprint) : IPeerProtocol
         }
 
         return true;
+    }
+
+    private void Observe(ChannelDelivery delivery)
+    {
+        blueprint.Observer?.Delivered(delivery.Body, delivery.Hops);
+        if (BroadcastTraces.IsEnabled)
+            BroadcastTraces.RecordReceive(delivery.Body, delivery.Hops, _peer.Publishing.PeerName);
     }
 
     /// <summary>A join fails at once. A member that has lost its carrier stays, and the core keeps asking.</summary>

@@ -8,14 +8,13 @@ using HyperToken.Runtime;
 namespace HyperToken.Actors;
 
 /// <summary>
-/// One user of a channel at this peer: its application, or its relay on behalf of pages. Each gets the other's broadcasts too. Any thread
-/// may call it.
+/// One user of a channel at this peer: see <see cref="SeatKind"/>. Each gets the others' broadcasts too. Any thread may call it.
 /// </summary>
 /// <param name="name">The channel's name.</param>
-/// <param name="isApplication">False for a relay, which answers no requests and counts against the limit of carried channels.</param>
+/// <param name="kind">The user.</param>
 /// <param name="requester">Reaches the peer's actor.</param>
 /// <param name="refusal">Returns why the peer takes no broadcasts now, or null.</param>
-internal sealed class ChannelSeat(string name, bool isApplication, PeerRequester requester, Func<Exception?> refusal)
+internal sealed class ChannelSeat(string name, SeatKind kind, PeerRequester requester, Func<Exception?> refusal) : IAsyncDisposable
 {
     private readonly CancellationTokenSource _left = new();
     private readonly Lock _lock = new();
@@ -26,7 +25,9 @@ internal sealed class ChannelSeat(string name, bool isApplication, PeerRequester
 
     public ChannelId Id { get; } = ChannelId.Of(name);
 
-    public bool IsApplication => isApplication;
+    public SeatKind Kind => kind;
+
+    public bool IsApplication => kind == SeatKind.Application;
 
     /// <summary>Judges all of the channel's broadcasts at this peer, while the seat lasts.</summary>
     public ApplicationValidator<EnvelopeBody>? Validator { get; init; }
@@ -60,6 +61,13 @@ internal sealed class ChannelSeat(string name, bool isApplication, PeerRequester
         return publication.Task;
     }
 
+    /// <summary>Queues a message that peers send for themselves. No validator sees it.</summary>
+    public Task<TResult> PublishInternalAsync<TResult>(Publication<TResult> publication)
+    {
+        _host!.Queue.Add(publication);
+        return publication.Task;
+    }
+
     public async Task<MembersListed> ListMembersAsync(CancellationToken stop)
     {
         if (RefusalIfLeft() is { } cause)
@@ -74,6 +82,8 @@ internal sealed class ChannelSeat(string name, bool isApplication, PeerRequester
         lock (_lock)
             return _leaving ??= LeaveOnceAsync();
     }
+
+    public ValueTask DisposeAsync() => new(LeaveAsync());
 
     public Exception? RefusalIfLeft() =>
         requester.Stopped.IsCancellationRequested ? requester.StoppedException()

@@ -11,6 +11,10 @@ namespace HyperToken.Actors;
 /// <param name="Bytes">The memory that all channels take for repair.</param>
 internal sealed record ChannelsReport(IReadOnlyList<JoinedChannel> Joined, int Carried, int Kept, long Bytes)
 {
+    /// <summary>Returns the section of a report, or an empty one.</summary>
+    public static ChannelsReport In(Peers.PeerReport report) =>
+        report.Sections.OfType<ChannelsReport>().FirstOrDefault() ?? new([], Carried: 0, Kept: 0, Bytes: 0);
+
     public static ChannelsReport Of(ChannelExchange channels, IEnumerable<ChannelHost> joined) =>
         new([.. joined.Select(JoinedChannel.Of)], channels.CarriedCount, channels.KeptCount, channels.Bytes);
 }
@@ -28,8 +32,8 @@ internal sealed record JoinedChannel(
     public static JoinedChannel Of(ChannelHost host) => new(
         host.Name,
         host.Id,
-        !host.Scope!.IsListed,
-        (host.Scope.Role as ServerRole)?.Participants.Table.Count ?? 0,
+        host.Seats.TrueForAll(seat => seat.Kind == SeatKind.Relay),
+        (host.Scope!.Role as ServerRole)?.Participants.Table.Count ?? 0,
         (host.Scope.Role as LeafRole)?.Carrier?.Id,
         host.Published,
         host.Scope.Delivered);

@@ -51,12 +51,13 @@ internal sealed class FrameReceiver(
 
         if (error == FrameError.None)
         {
+            observer?.FrameReceived(frame!, bytes.Length);
             Current = (link.Remote, frame!);
             var verdict = peer.Receive(link.Remote, frame!, now, output, link.Trust);
             Current = null;
             if (verdict is FrameVerdict.Malformed or FrameVerdict.Forged)
                 error = verdict == FrameVerdict.Forged ? FrameError.Forged : FrameError.Malformed;
-            else if (frame is BroadcastFrame broadcast)
+            else if (frame!.Payload is { } broadcast)
                 observer?.ReportReceived(broadcast, verdict == FrameVerdict.DuplicatePayload);
             else if (frame is ProtocolFrame other)
                 protocols.OnFrame(link, other, bytes.Length);

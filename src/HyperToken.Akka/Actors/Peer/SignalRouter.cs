@@ -114,7 +114,7 @@ internal sealed class SignalRouter(
                 if (children.RoleActor.IsNobody())
                     memory.Self = changed.Self;
                 break;
-            case SendFailed { Frame: BroadcastFrame lost }:
+            case SendFailed { Frame.Payload: { } lost }:
                 observer?.ReportLost(lost);
                 break;
         }

@@ -61,7 +61,14 @@ internal interface IPeerProtocol
     {
     }
 
-    /// <summary>Reports a copy of any peer's broadcast on its way to a link.</summary>
+    /// <summary>Passes on a request for the status that has come through a channel, before the peer forwards it.</summary>
+    /// <param name="delivery">The request. Its sequence number is the channel's, so <see cref="OnDelivered"/> must not get it.</param>
+    /// <param name="isMember">False if this peer only carries the channel.</param>
+    void OnChannelStatusAsked(in DeliveredMessage delivery, bool isMember)
+    {
+    }
+
+    /// <summary>Reports a copy of any peer's broadcast on its way to a link, also in a channel.</summary>
     void OnSent(Contact to, BroadcastFrame frame)
     {
     }

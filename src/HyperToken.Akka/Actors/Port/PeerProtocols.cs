@@ -107,6 +107,12 @@ internal sealed class PeerProtocols
             protocol.OnSignal(signal);
     }
 
+    public void OnChannelStatusAsked(in DeliveredMessage delivery, bool isMember)
+    {
+        foreach (var protocol in _all)
+            protocol.OnChannelStatusAsked(delivery, isMember);
+    }
+
     public void OnSent(Contact to, BroadcastFrame frame)
     {
         foreach (var protocol in _all)

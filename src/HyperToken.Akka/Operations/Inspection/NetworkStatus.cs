@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Reflection;
 using Akka.Actor;
+using HyperToken.Actors;
 using HyperToken.Common;
 using HyperToken.Messaging.Payloads;
 using HyperToken.Messaging.Status;
@@ -255,11 +256,16 @@ public sealed class NetworkStatus
             DurableTopics = report.Log.DurableTopics,
             LifeCycle = report.LifeCycle,
             Validation = ValidationStatus.Of(validator, report.Validation.Bans),
+            Channels = CountsOf(ChannelsReport.In(report)),
             Troubles = [.. new EnvironmentHealth(_peer, report).Problems()],
             Advice = _peer.Cluster is { } cluster ? [.. cluster.Advise(), .. AdviseOnGroups(listeners)] : [],
             SecretFingerprints = [.. _peer.Connections.Admission?.Secret?.Fingerprints ?? []],
         };
     }
+
+    private static ChannelCounts? CountsOf(ChannelsReport channels) => channels is { Joined: [], Carried: 0, Kept: 0 }
+        ? null
+        : new ChannelCounts(channels.Joined.Count, channels.Carried, channels.Kept, channels.Bytes);
 
     private IEnumerable<string> AdviseOnGroups(ListenerInfo[] listeners) => listeners
         .Where(each => each.Registration.Kind == RegistrationKind.Member)

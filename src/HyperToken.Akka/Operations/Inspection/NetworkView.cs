@@ -151,6 +151,11 @@ public sealed record NodeView(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal ValidatorCounts? Validator { get; init; }
 
+    /// <inheritdoc cref="NodeStatus.Channels"/>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal ChannelCounts? Channels { get; init; }
+
     /// <summary>Its bans with the most time left.</summary>
     [JsonInclude]
     internal IReadOnlyList<BanView> Bans { get; init; } = [];
@@ -192,6 +197,7 @@ public sealed record NodeView(
         Validator = status.Validation?.Validator,
         Bans = [.. status.Validation?.Bans.Select(BanView.Of) ?? []],
         BanCount = status.Validation?.BanCount ?? 0,
+        Channels = status.Channels,
         Troubles = status.Troubles,
         Advice = status.Advice,
         Secrets = status.SecretFingerprints,

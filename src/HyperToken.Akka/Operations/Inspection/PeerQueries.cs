@@ -29,6 +29,7 @@ public static class PeerQueries
             new LifeCycleQuery(peer),
             new BansQuery(peer),
             new ClaimsQuery(peer),
+            new ChannelsQuery(peer),
         ];
     }
 

@@ -22,6 +22,8 @@ internal sealed class StatusProtocol(NetworkStatus status, IActorRef actor) : IP
         return false;
     }
 
+    public void OnChannelStatusAsked(in DeliveredMessage delivery, bool isMember) => OnDelivered(delivery);
+
     public void OnEvent(IPeerEvent peerEvent) => actor.Tell(new ProtocolEvent(peerEvent));
 
     public Task AnnounceStopAsync() => status.SayGoodbyeAsync();

@@ -8,10 +8,13 @@ namespace HyperToken.Operations;
 /// <summary>Formats the values of a report for a view.</summary>
 internal static class ViewFormat
 {
-    /// <summary>For callers that may not see payloads: a handler's exception can quote its message, so it is left out.</summary>
-    public static JsonSerializerOptions JsonWithoutCauses { get; } = new(JsonSerializerOptions.Web)
+    /// <summary>
+    /// For callers that may not see payloads. It leaves out a handler's exception, which can quote its message, and the name of a
+    /// channel, with which anybody can join it.
+    /// </summary>
+    public static JsonSerializerOptions PublicJson { get; } = new(JsonSerializerOptions.Web)
     {
-        TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { LeaveOutCause } },
+        TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { LeaveOutPrivateText } },
     };
 
     /// <summary>Returns the name of a value in camel case, like the fields of an answer.</summary>
@@ -30,9 +33,10 @@ internal static class ViewFormat
     /// <summary>Returns the address at which other processes can dial a contact, or null if they cannot.</summary>
     public static string? AddressOf(Contact contact) => contact.Address == Contact.InProcessAddress ? null : contact.Address;
 
-    private static void LeaveOutCause(JsonTypeInfo contract)
+    private static void LeaveOutPrivateText(JsonTypeInfo contract)
     {
-        if (contract.Type == typeof(SubscriptionView))
-            contract.Properties.Remove(contract.Properties.Single(property => property.Name == "cause"));
+        var name = contract.Type == typeof(SubscriptionView) ? "cause" : contract.Type == typeof(ChannelView) ? "name" : null;
+        if (name is not null)
+            contract.Properties.Single(property => property.Name == name).ShouldSerialize = static (_, _) => false;
     }
 }

@@ -1,3 +1,4 @@
+using HyperToken.Actors;
 using HyperToken.Messaging.Payloads;
 using HyperToken.Messaging.Status;
 using HyperToken.Overlay.Broadcast.Validation;
@@ -81,6 +82,24 @@ internal sealed record ReportInstrument(
             report => [report.Counters.ContentIdsForgotten]),
         new(InstrumentKind.UpDownCounter, "hypertoken.validation.bans", "{peer}", "Peers that are banned at this peer now.",
             report => [report.Validation.Bans.Count]),
+        new(InstrumentKind.UpDownCounter, "hypertoken.channel.joined", "{channel}",
+            "Channels that this peer is a member of, for its application or for a relay's pages.",
+            report => [ChannelsReport.In(report).Joined.Count]),
+        new(InstrumentKind.UpDownCounter, "hypertoken.channel.carried", "{channel}",
+            "Channels that this supernode carries for its leaves.",
+            report => [ChannelsReport.In(report).Carried]),
+        new(InstrumentKind.UpDownCounter, "hypertoken.channel.kept", "{channel}",
+            "Channels whose participants meet at this peer, because it is one of their keepers.",
+            report => [ChannelsReport.In(report).Kept]),
+        new(InstrumentKind.UpDownCounter, "hypertoken.channel.size", "By",
+            "The memory that the messages of all channels take for repair.",
+            report => [ChannelsReport.In(report).Bytes]),
+        new(InstrumentKind.Counter, "hypertoken.channel.dropped", "{frame}",
+            "Frames of channels that were dropped, because their link was backed up or their sender too fast.",
+            report => [report.Counters.ChannelFramesDropped]),
+        new(InstrumentKind.Counter, "hypertoken.channel.refused", "{request}",
+            "Requests of leaves to carry a further channel that this supernode refused at a limit.",
+            report => [report.Counters.ChannelsRefused]),
         new(
             InstrumentKind.UpDownCounter,
             "hypertoken.role.current",

@@ -18,6 +18,9 @@ internal sealed record HopReport(ulong Peer, string Name)
 
     public bool IsRepair { get; init; }
 
+    /// <summary>Whether the broadcast is in a channel that the peer only carries for leaves.</summary>
+    public bool IsCarrier { get; init; }
+
     public int Hops { get; init; }
 
     /// <summary>The time of arrival in microseconds since 1970, by its own clock.</summary>
@@ -38,6 +41,7 @@ internal sealed record HopReport(ulong Peer, string Name)
         {
             Arrival = wire.Arrival is null ? null : TracedCopy.Of(wire.Arrival),
             IsRepair = wire.IsRepair,
+            IsCarrier = wire.IsCarrier,
             Hops = byte.CreateSaturating(wire.Hops),
             AtMicros = wire.AtMicros,
             Sent = [.. wire.Sent.Take(MaxSent).Select(TracedCopy.Of)],
@@ -52,6 +56,7 @@ internal sealed record HopReport(ulong Peer, string Name)
             Name = NodeStatus.Truncate(Name),
             Arrival = Arrival?.ToWire(),
             IsRepair = IsRepair,
+            IsCarrier = IsCarrier,
             Hops = (uint)Hops,
             AtMicros = AtMicros ?? 0,
             Sent = { Sent.Select(copy => copy.ToWire()) },

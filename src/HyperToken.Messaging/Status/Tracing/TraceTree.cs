@@ -81,7 +81,7 @@ internal sealed class TraceTree
             return new TraceHop(peer, report.Name, parent, HopKind.Origin) { Ms = 0 };
 
         var kind = report.IsRepair ? HopKind.Repair : ReplacesDelegate(report) ? HopKind.Failover : HopKind.Forwarded;
-        return WithTime(new TraceHop(peer, report.Name, parent, kind), report);
+        return WithTime(new TraceHop(peer, report.Name, parent, kind) { IsCarrier = report.IsCarrier }, report);
     }
 
     /// <summary>Whether the parent had first given this peer's subtree to a delegate that did not take it.</summary>
@@ -115,6 +115,9 @@ internal sealed record TraceHop(ulong Peer, string? Name, TraceHop? Parent, HopK
     public double? Ms { get; init; }
 
     public bool IsEstimate { get; init; }
+
+    /// <inheritdoc cref="HopReport.IsCarrier"/>
+    public bool IsCarrier { get; init; }
 
     /// <summary>Returns the way from the root of its branch to this peer.</summary>
     public IEnumerable<TraceHop> Path() => (Parent?.Path() ?? []).Append(this);

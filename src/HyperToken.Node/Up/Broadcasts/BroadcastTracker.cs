@@ -95,12 +95,12 @@ internal sealed class BroadcastTracker
     /// <param name="id">Its id.</param>
     /// <param name="startedAt">When the publisher's call was made.</param>
     /// <param name="publisher">The publisher's index.</param>
-    /// <param name="live">The peers that were live then, including the publisher, by index.</param>
+    /// <param name="live">The peers or members that were live then, including the publisher, by index.</param>
     /// <param name="killedBefore">How many peers had been killed by then.</param>
     public TrackedBroadcast OnPublished(MessageId id, long startedAt, int publisher, IReadOnlyList<UpPeer> live, int killedBefore)
     {
         var broadcast = FindOrAdd(id);
-        broadcast.ExcludePublisherAndLaterPeers(publisher, live[^1].Index + 1);
+        broadcast.ExpectOnly(live.Select(peer => peer.Index), publisher);
         int[] killed;
         lock (_killed)
             killed = [.. _killed.Skip(killedBefore)];

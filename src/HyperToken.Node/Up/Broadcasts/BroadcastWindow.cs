@@ -36,17 +36,16 @@ internal sealed class BroadcastWindow : IDisposable
     public OverlayPicture? Picture { get; init; }
 
     /// <summary>Waits for a free slot, then broadcasts a line.</summary>
-    /// <param name="from">The peer that publishes it.</param>
+    /// <param name="audience">Its publisher and its receivers.</param>
     /// <param name="line">The text to broadcast.</param>
-    /// <param name="live">The peers that should receive it, and the publisher, sorted by index.</param>
     /// <param name="stop">Cancels the wait for a slot.</param>
-    public async Task PublishAsync(UpPeer from, string line, IReadOnlyList<UpPeer> live, CancellationToken stop)
+    public async Task PublishAsync(Audience audience, string line, CancellationToken stop)
     {
         await _slots.WaitAsync(stop);
         _inFlight.RemoveWhere(done => done.IsCompletedSuccessfully);
         _totals.OnStarted();
-        _tracker.OnPublishStarted(from.Index);
-        _inFlight.Add(PublishAndReportAsync(from, line, live));
+        _tracker.OnPublishStarted(audience.From.Index);
+        _inFlight.Add(PublishAndReportAsync(audience, line));
     }
 
     /// <summary>Waits until all broadcasts have been reported.</summary>
@@ -58,36 +57,40 @@ internal sealed class BroadcastWindow : IDisposable
 
     public void Dispose() => _slots.Dispose();
 
-    private async Task PublishAndReportAsync(UpPeer from, string line, IReadOnlyList<UpPeer> live)
+    private async Task PublishAndReportAsync(Audience audience, string line)
     {
         try
         {
-            _report(await PublishAndWaitAsync(from, line, live, _tracker.KilledCount));
+            _report(await PublishAndWaitAsync(audience, line, _tracker.KilledCount));
         }
         finally
         {
-            _tracker.OnPublishEnded(from.Index);
+            _tracker.OnPublishEnded(audience.From.Index);
             _slots.Release();
         }
     }
 
-    private async Task<ProgramEvent> PublishAndWaitAsync(UpPeer from, string line, IReadOnlyList<UpPeer> live, int killedBefore)
+    private async Task<ProgramEvent> PublishAndWaitAsync(Audience audience, string line, int killedBefore)
     {
+        var (from, live, channel) = audience;
+
+        // Peers record only the network's lines for the picture.
+        var picture = channel is null ? Picture : null;
         TrackedBroadcast? broadcast = null;
         try
         {
             var payload = Encoding.UTF8.GetBytes(line);
             var startedAt = Stopwatch.GetTimestamp();
             var calledAt = HopRecorder.WallClockMicros;
-            if (Picture is not null)
+            if (picture is not null)
                 HopRecorder.Of(from.Peer).ExpectOwn();
 
-            var receipt = await PublishWithRetryAsync(from, payload);
-            Picture?.Show(new PublishedLine(receipt.Id, line, from, live, calledAt));
+            var receipt = await PublishWithRetryAsync(audience, payload);
+            picture?.Show(new PublishedLine(receipt.Id, line, from, live, calledAt));
             broadcast = _tracker.OnPublished(receipt.Id, startedAt, from.Index, live, killedBefore);
             await WaitForCompletionAsync(broadcast, startedAt);
             _tracker.OnReported(broadcast);
-            return BroadcastEvent.Of(receipt.Id, from, line, payload.Length, broadcast);
+            return BroadcastEvent.Of(receipt.Id, from, line, payload.Length, broadcast) with { Channel = channel?.Name };
         }
         catch (Exception refused) when (refused is ArgumentException or AskTimeoutException or PeerUnavailableException)
         {
@@ -100,13 +103,13 @@ internal sealed class BroadcastWindow : IDisposable
     }
 
     /// <summary>Retries while the peer is busy, so that back-pressure never drops a line.</summary>
-    private static async Task<BroadcastReceipt> PublishWithRetryAsync(UpPeer from, byte[] payload)
+    private static async Task<BroadcastReceipt> PublishWithRetryAsync(Audience audience, byte[] payload)
     {
         while (true)
         {
             try
             {
-                return await from.Peer.BroadcastAsync(MessageType, payload);
+                return await audience.BroadcastAsync(MessageType, payload);
             }
             catch (PeerBusyException)
             {

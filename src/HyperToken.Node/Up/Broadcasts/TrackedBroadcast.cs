@@ -61,16 +61,22 @@ internal sealed class TrackedBroadcast
     }
 
     /// <summary>
-    /// Excludes the publisher and all peers that were started later from the expected receivers. Call this before
-    /// <see cref="OnPublished"/>.
+    /// Excludes the publisher from the expected receivers, and all peers that were started later or are outside the channel. Call this
+    /// before <see cref="OnPublished"/>.
     /// </summary>
+    /// <param name="live">The indices of the receivers and the publisher, ascending.</param>
     /// <param name="publisher">The publisher's index.</param>
-    /// <param name="firstLaterIndex">The index of the first peer that was started later.</param>
-    public void ExcludePublisherAndLaterPeers(int publisher, int firstLaterIndex)
+    public void ExpectOnly(IEnumerable<int> live, int publisher)
     {
         Exclude(publisher, marker: Publisher);
-        for (var index = firstLaterIndex; index < _deliveredAt.Length; index++)
-            Exclude(index, marker: NotExpected);
+        var index = 0;
+        foreach (var next in live.Append(_deliveredAt.Length))
+        {
+            for (; index < next; index++)
+                Exclude(index, marker: NotExpected);
+
+            index = next + 1;
+        }
     }
 
     /// <returns>True for a duplicate delivery, which must never happen. A delivery to the publisher counts as one.</returns>
@@ -126,9 +132,12 @@ internal sealed class TrackedBroadcast
 
     private void Exclude(int index, long marker)
     {
-        // A positive entry is a delivery that was already counted.
-        if (index < _deliveredAt.Length && Interlocked.Exchange(ref _deliveredAt[index], marker) > 0)
+        // A delivery or a kill may have been counted already.
+        var before = index < _deliveredAt.Length ? Interlocked.Exchange(ref _deliveredAt[index], marker) : 0;
+        if (before > 0)
             Interlocked.Decrement(ref _delivered);
+        else if (before == NotExpected)
+            Interlocked.Decrement(ref _killed);
     }
 
     private void CompleteIfAllDelivered()

@@ -15,6 +15,9 @@ internal sealed class SlashCommands(SlashContext context)
         new StrategyCommand(),
         new LookupCommand(),
         new SendCommand(),
+        new JoinCommand(),
+        new LeaveCommand(),
+        new ChannelCommand(),
         new ClaimCommand(),
         new FindCommand(),
         new KillCommand(),
@@ -59,7 +62,8 @@ internal sealed class SlashCommands(SlashContext context)
             return new ErrorEvent($"{name}: {wrong.Message}");
         }
         catch (Exception failure)
-            when (failure is AskTimeoutException or ArgumentException or PeerUnavailableException or ClaimRefusedException)
+            when (failure is AskTimeoutException or ArgumentException or PeerUnavailableException or ClaimRefusedException
+                or PeerBusyException)
         {
             return new ErrorEvent($"{name} failed: {failure.Message}");
         }

@@ -11,6 +11,10 @@ internal sealed record BroadcastEvent(
 {
     private const int MaxPreviewLength = 40;
 
+    /// <summary>The name of its channel, or null. The copies then include those for the channel's carriers.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Channel { get; init; }
+
     /// <summary>The beginning of the broadcast text.</summary>
     [JsonIgnore]
     public string Preview { get; init; } = "";
@@ -21,6 +25,10 @@ internal sealed record BroadcastEvent(
 
     [JsonIgnore]
     public bool IsComplete => Delivered >= Expected;
+
+    private string Receiver => Channel is null ? "peer" : "member";
+
+    private string Where => Channel is null ? "" : $" of '{Channel}'";
 
     public static BroadcastEvent Of(MessageId id, UpPeer from, string line, int bytes, TrackedBroadcast broadcast) => new(
         id.ToString(),
@@ -38,9 +46,9 @@ internal sealed record BroadcastEvent(
     public override IEnumerable<string> ToLines() =>
     [
         Expected == 0
-            ? $"\"{Preview}\" from peer {From} reached nobody: there is no other peer"
-            : $"{(IsComplete ? "delivered" : "NOT DELIVERED")} \"{Preview}\" from peer {From} to {Delivered} of {Expected} peers, "
-                + $"{NumberFormatter.OrPlaceholder(CopiesPerPeer, "0.00")} copies a peer, {LatencyMs}",
+            ? $"\"{Preview}\" from peer {From} reached nobody: there is no other {Receiver}{Where}"
+            : $"{(IsComplete ? "delivered" : "NOT DELIVERED")} \"{Preview}\" from peer {From} to {Delivered} of {Expected} {Receiver}s"
+                + $"{Where}, {NumberFormatter.OrPlaceholder(CopiesPerPeer, "0.00")} copies a {Receiver}, {LatencyMs}",
     ];
 
     private static string Abbreviate(string line) =>

@@ -23,6 +23,10 @@ internal sealed class ChannelOutput(ChannelId channel, ChannelLinks links) : IPe
 
     public void Deliver(EnvelopeBody body, int hops)
     {
+        // It skips the queue, because a trace has to know of the message before this peer forwards it.
+        if (body.Type == InternalMessageTypes.Status)
+            Network.Signal(new ChannelStatusAsked(channel, body, hops, IsMember: HasApplication));
+
         if (!HasApplication || !InternalMessageTypes.IsForApplication(body.Type, body.ClientId))
             return;
 

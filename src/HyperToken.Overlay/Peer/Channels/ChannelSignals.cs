@@ -24,8 +24,15 @@ internal sealed record ChannelLeft(ChannelId Channel, int Unconfirmed) : Channel
 /// <inheritdoc cref="IPeerOutput.Deliver"/>
 internal sealed record ChannelDelivery(ChannelId Channel, EnvelopeBody Body, int Hops) : ChannelSignal(Channel);
 
+/// <summary>An operator's request for the status has come through the channel, as for a trace. A mere carrier gets it too.</summary>
+internal sealed record ChannelStatusAsked(ChannelId Channel, EnvelopeBody Body, int Hops, bool IsMember) : ChannelSignal(Channel);
+
 /// <inheritdoc cref="MemberListFrame"/>
-internal sealed record MembersListed(ChannelId Channel, IReadOnlyList<PeerId> Members, bool IsPartial) : ChannelSignal(Channel);
+internal sealed record MembersListed(ChannelId Channel, IReadOnlyList<PeerId> Members, bool IsPartial) : ChannelSignal(Channel)
+{
+    /// <summary>Whether this peer is a leaf whose carrier has joined too, if only for a relay's pages.</summary>
+    public bool IsCarrierMember { get; init; }
+}
 
 /// <summary>A signal of the channel's broadcasts, which means the same as it does for those of the whole network.</summary>
 internal sealed record ScopedSignal(ChannelId Channel, PeerSignal Signal) : ChannelSignal(Channel);

@@ -8,7 +8,7 @@ namespace HyperToken.Overlay.Peer.Channels;
 /// Asks the nearest participants for the members that they stand for, on behalf of this server's application or its leaves. Nobody keeps
 /// a list of members, so a silent channel sends nothing when one comes or goes.
 /// </summary>
-internal sealed class MemberSearch(ChannelId channel, RandomSource random)
+internal sealed class MemberSearch(ChannelId channel, ChannelMembership membership, RandomSource random)
 {
     /// <summary>Long enough to open a link.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1.5);
@@ -84,7 +84,7 @@ internal sealed class MemberSearch(ChannelId channel, RandomSource random)
             if (leaf is null)
                 turn.Signal(new MembersListed(channel, others, isPartial));
             else
-                turn.Send(leaf, new MemberListFrame(others, isPartial));
+                turn.Send(leaf, new MemberListFrame(others, isPartial) { IsSenderMember = membership.IsMember });
         }
 
         NextDeadline = Instant.Never;

@@ -28,7 +28,7 @@ internal sealed class ServerRole : IChannelRole
         _scope = scope;
         _context = context;
         _visits = new VisitSchedule(context, turn.Now);
-        _search = new MemberSearch(scope.Id, context.Random);
+        _search = new MemberSearch(scope.Id, scope.Membership, context.Random);
         Participants = new Participants(turn.Neighbours.Table.Self, context);
         scope.UseRole(null, turn);
         turn.Signal(new NetworkExpected(IsExpected: true));

@@ -43,21 +43,11 @@ internal sealed class HopRecorder(PeerId self) : IPeerProtocol
 
     public bool OnDelivered(in DeliveredMessage delivery)
     {
-        if (delivery.Source is not (var from, BroadcastFrame frame) || !IsTraced(delivery.Message))
-            return false;
-
-        var report = new HopReport(self.Prefix, Name: "")
-        {
-            Arrival = new TracedCopy(from.Id.Prefix, frame.Header.Height),
-            IsRepair = frame.Header.Plan == BroadcastPlan.Repair,
-            Hops = frame.Header.Hops,
-            AtMicros = WallClockMicros,
-        };
-        lock (_lock)
-            Begin(delivery.Message, frame.Envelope, report);
-
+        RecordArrival(delivery, isCarrier: false);
         return false;
     }
+
+    public void OnChannelStatusAsked(in DeliveredMessage delivery, bool isMember) => RecordArrival(delivery, isCarrier: !isMember);
 
     public void OnSent(Contact to, BroadcastFrame frame)
     {
@@ -96,6 +86,23 @@ internal sealed class HopRecorder(PeerId self) : IPeerProtocol
         (ReportOn(id, name) ?? new HopReport(self.Prefix, name)) with { AtMicros = calledAtMicros };
 
     private bool IsTraced(EnvelopeBody message) => message.Type == AlsoRecordedType || TraceQuestion.TryRead(message) is not null;
+
+    private void RecordArrival(in DeliveredMessage delivery, bool isCarrier)
+    {
+        if (delivery.Source is not (var from, { Payload: { } frame }) || !IsTraced(delivery.Message))
+            return;
+
+        var report = new HopReport(self.Prefix, Name: "")
+        {
+            Arrival = new TracedCopy(from.Id.Prefix, frame.Header.Height),
+            IsRepair = frame.Header.Plan == BroadcastPlan.Repair,
+            IsCarrier = isCarrier,
+            Hops = frame.Header.Hops,
+            AtMicros = WallClockMicros,
+        };
+        lock (_lock)
+            Begin(delivery.Message, frame.Envelope, report);
+    }
 
     private void BeginOwn(Envelope envelope)
     {

@@ -3,7 +3,7 @@ using HyperToken.Inspection;
 namespace HyperToken.Operations;
 
 /// <summary>The admin endpoint's query for the tree of a broadcast.</summary>
-internal sealed class TraceQuery(NetworkQuery network) : IInspectionQuery
+internal sealed class TraceQuery(NetworkQuery network) : ITraceQuery
 {
     public const string QueryName = "trace";
     public const string Description = "sends one traced broadcast, and shows its tree";
@@ -21,5 +21,11 @@ internal sealed class TraceQuery(NetworkQuery network) : IInspectionQuery
 
         var status = await network.GetStatusAsync().ConfigureAwait(false);
         return await status.Tracer.TraceAsync(stop).ConfigureAwait(false);
+    }
+
+    public async Task<object> TraceChannelAsync(string channel, CancellationToken stop)
+    {
+        var status = await network.GetStatusAsync().ConfigureAwait(false);
+        return await status.Tracer.TraceAsync(channel, stop).ConfigureAwait(false);
     }
 }

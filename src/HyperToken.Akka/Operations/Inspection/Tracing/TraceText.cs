@@ -14,16 +14,17 @@ internal static class TraceText
         var rows = children[null].SelectMany(root => Branch(children, root, lead: "", indent: "")).ToArray();
         var width = rows.Max(row => row.Label.Length) + 4;
 
+        var scope = trace.Channel is null ? "network" : "channel";
         yield return Summary(trace);
         if (trace.IsSample)
-            yield return "The network is large, so only one branch was asked to report.";
+            yield return $"The {scope} is large, so only one branch was asked to report.";
         if (trace.Peers is null)
-            yield return "Some peers are slow or down, so the network could not be counted in time.";
+            yield return $"Some peers are slow or down, so the {scope} could not be counted in time.";
 
         yield return "";
         yield return $"{"peer".PadRight(width)}{"arrived",11}{"this hop",11}";
         foreach (var (label, hop) in rows)
-            yield return $"{label.PadRight(width)}{Arrival(hop),11}{Time(hop.HopMs),11}  {Remark(hop)}".TrimEnd();
+            yield return $"{label.PadRight(width)}{Arrival(hop),11}{Time(hop.HopMs),11}  {Remarks(hop)}".TrimEnd();
 
         yield return "";
         yield return $"slowest path: {string.Join(" > ", trace.SlowestPath.Select(id => trace.Hops.First(hop => hop.Id == id).Name))}";
@@ -47,15 +48,19 @@ internal static class TraceText
     {
         var origin = trace.Hops[0].Name;
         var reached = trace.Hops.Skip(1).Where(hop => hop.Ms is not null).ToArray();
+        var where = trace.Channel is { } channel ? $" in the channel '{channel}'" : "";
+        var others = trace.Channel is null ? "peers" : "members and carriers";
         if (trace.Peers <= 1)
-            return $"{origin} is alone, so its broadcast reached nobody";
+            return $"{origin} is alone{where}, so its broadcast reached nobody";
 
         var when = reached.MaxBy(hop => hop.Ms) is { } last ? $"; the last got it after {Arrival(last)}" : "";
         var total = trace.Peers is { } peers ? $" of {peers - 1}" : "";
-        return $"{reached.Length}{total} other peers reported the broadcast from {origin}{when}";
+        return $"{reached.Length}{total} other {others} reported the broadcast from {origin}{where}{when}";
     }
 
-    private static string Remark(TraceHopView hop) => hop switch
+    private static string Remarks(TraceHopView hop) => hop.IsCarrier ? $"carrier, {Way(hop)}".TrimEnd(',', ' ') : Way(hop);
+
+    private static string Way(TraceHopView hop) => hop switch
     {
         { Via: "silent" } => "did not report",
         { Via: "repair" } => "by repair",

@@ -1,10 +1,13 @@
 using System.Globalization;
+using System.Text.Json.Serialization;
 using HyperToken.Messaging.Status;
 
 namespace HyperToken.Operations;
 
 /// <summary>The tree of one broadcast.</summary>
-/// <param name="Peers">The number of peers in the network, with the origin; null if the count did not complete.</param>
+/// <param name="Peers">
+/// The number of peers in the network, or of a channel's members and carriers, with the origin; null if the count did not complete.
+/// </param>
 /// <param name="IsSample">Whether only one branch was asked to report, because the network is large.</param>
 /// <param name="Hops">The origin, and after each peer its descendants.</param>
 /// <param name="SlowestPath">The ids on the way to the peer that was reached last.</param>
@@ -12,6 +15,10 @@ internal sealed record TraceView(long? Peers, bool IsSample, IReadOnlyList<Trace
 {
     /// <summary>More lines would only blacken a picture.</summary>
     private const int MaxWasted = 2000;
+
+    /// <summary>The name of the broadcast's channel, or null for the whole network.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Channel { get; init; }
 
     /// <summary>The number of copies that went to peers that have got the broadcast from another.</summary>
     public int WastedCount { get; init; }
@@ -41,7 +48,8 @@ internal sealed record TraceView(long? Peers, bool IsSample, IReadOnlyList<Trace
         ViewFormat.Of(hop.Kind),
         Round(hop.Ms),
         HopMs: hop.IsEstimate || hop.Parent is { IsEstimate: true } ? null : Round(hop.Ms - hop.Parent?.Ms),
-        hop.IsEstimate);
+        hop.IsEstimate)
+    { IsCarrier = hop.IsCarrier };
 
     private static double? Round(double? ms) => ms is { } known ? Math.Round(known, 1) : null;
 }
@@ -54,4 +62,9 @@ internal sealed record TraceView(long? Peers, bool IsSample, IReadOnlyList<Trace
 /// <param name="Ms">The time from the origin's call to the arrival.</param>
 /// <param name="HopMs">The time since the arrival at its parent, if both times were measured.</param>
 /// <param name="IsEstimate">Whether the time is estimated, because its clock is wrong or it has reported none.</param>
-internal sealed record TraceHopView(string Id, string Name, string? Parent, string Via, double? Ms, double? HopMs, bool IsEstimate);
+internal sealed record TraceHopView(string Id, string Name, string? Parent, string Via, double? Ms, double? HopMs, bool IsEstimate)
+{
+    /// <inheritdoc cref="HopReport.IsCarrier"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsCarrier { get; init; }
+}

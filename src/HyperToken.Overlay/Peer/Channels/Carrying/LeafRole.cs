@@ -14,9 +14,13 @@ internal sealed class LeafRole : IChannelRole
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RetryAfterRefusal = TimeSpan.FromSeconds(30);
 
+    /// <summary>A leaf that has just started has this long to find its other supernodes. It is below the time-out of a join.</summary>
+    private static readonly TimeSpan AttachingTime = TimeSpan.FromSeconds(4);
+
     private readonly ChannelScope _scope;
     private readonly ChannelContext _context;
     private readonly HashSet<PeerId> _full = [];
+    private readonly Instant _attachedBy;
 
     /// <summary>The supernode that is to become the carrier, until it has met the other participants.</summary>
     private Contact? _next;
@@ -31,6 +35,7 @@ internal sealed class LeafRole : IChannelRole
         _scope = scope;
         _context = context;
         _hadCarrier = scope.HasMessages;
+        _attachedBy = turn.Now + AttachingTime;
         turn.Neighbours.Table = NeighbourSnapshot.Empty(turn.Neighbours.Table.Self, turn.Neighbours.Table.K);
         scope.UseRole(RoleSnapshot.Unattached, turn);
         Choose(turn);
@@ -127,10 +132,15 @@ internal sealed class LeafRole : IChannelRole
         _isReserved = false;
         _requestAt = _next is null ? Instant.Never : turn.Now;
         if (best is null && Supernodes.Count > 0)
-        {
-            _requestAt = turn.Now + RetryAfterRefusal;
+            OnNoneCarries(turn);
+    }
+
+    private void OnNoneCarries(Turn turn)
+    {
+        var mayFindMore = turn.Now < _attachedBy && Supernodes.Count < _context.Settings.Supernode.SupernodesPerLeaf;
+        _requestAt = mayFindMore ? _attachedBy : turn.Now + RetryAfterRefusal;
+        if (!mayFindMore)
             turn.Signal(new ChannelRefused(_scope.Id, AreFull: _full.Count > 0));
-        }
     }
 
     private void Request(Turn turn)
@@ -211,6 +221,6 @@ internal sealed class LeafRole : IChannelRole
     private void EndList(MemberListFrame list, Turn turn)
     {
         _listDeadline = Instant.Never;
-        turn.Signal(new MembersListed(_scope.Id, list.Members, list.IsPartial));
+        turn.Signal(new MembersListed(_scope.Id, list.Members, list.IsPartial) { IsCarrierMember = list.IsSenderMember });
     }
 }
