@@ -27,7 +27,7 @@ public class MinorityCutOffSpec : ClusterSpec
         await UntilReceivedAsync(50, Roles);
         await EnterBarrierAsync("all have heard each other");
 
-        await RunOnAsync(() => ForEachLinkBetweenAsync((node, other) => TestConductor.Blackhole(node, other, _direction)), _nodes.First);
+        await RunOnAsync(() => _nodes.ForEachCutAsync((node, other) => TestConductor.Blackhole(node, other, _direction)), _nodes.First);
         await EnterBarrierAsync("the minority is cut off");
 
         var (mySide, otherSide) = _nodes.Minority.Contains(Myself)
@@ -39,17 +39,8 @@ public class MinorityCutOffSpec : ClusterSpec
         await UntilReceivedAsync(50, otherSide);
         await EnterBarrierAsync("both sides went on");
 
-        await RunOnAsync(() => ForEachLinkBetweenAsync((node, other) => TestConductor.PassThrough(node, other, _direction)), _nodes.First);
+        await RunOnAsync(() => _nodes.ForEachCutAsync((node, other) => TestConductor.PassThrough(node, other, _direction)), _nodes.First);
         await UntilReceivedAsync(100, Roles);
-    }
-
-    private async Task ForEachLinkBetweenAsync(Func<RoleName, RoleName, Task> change)
-    {
-        foreach (var node in _nodes.Majority)
-        {
-            foreach (var other in _nodes.Minority)
-                await change(node, other);
-        }
     }
 
     public sealed class CutNodes : MultiNodeConfig
@@ -70,5 +61,15 @@ public class MinorityCutOffSpec : ClusterSpec
         public RoleName[] Majority { get; }
 
         public RoleName[] Minority { get; }
+
+        /// <summary>Changes each link between the majority and the minority.</summary>
+        public async Task ForEachCutAsync(Func<RoleName, RoleName, Task> change)
+        {
+            foreach (var node in Majority)
+            {
+                foreach (var other in Minority)
+                    await change(node, other);
+            }
+        }
     }
 }
