@@ -1,4 +1,5 @@
 using System.Text.Json;
+using HyperToken.Benchmarks.Channels;
 using HyperToken.Benchmarks.Claims;
 using HyperToken.Benchmarks.Cluster;
 using HyperToken.Benchmarks.Orders;
@@ -57,6 +58,9 @@ internal static class MainRatios
             isFine &= Judge(ratio, results.Find("figure", ratio.Name, "ratio"));
 
         await foreach (var ratio in RecordsRun.MeasureAsync(options.Rounds).Concat(RequestsRun.MeasureAsync(options.Rounds)))
+            isFine &= Judge(ratio, results.Find("figure", ratio.Name, "ratio"));
+
+        await foreach (var ratio in ChannelsRun.MeasureAsync(options.Rounds))
             isFine &= Judge(ratio, results.Find("figure", ratio.Name, "ratio"));
 
         var start = await KeeperRun.MeasureStartAsync();

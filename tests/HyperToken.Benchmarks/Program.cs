@@ -2,6 +2,7 @@ using BenchmarkDotNet.Reports;
 using BenchmarkDotNet.Running;
 using HyperToken.Benchmarks;
 using HyperToken.Benchmarks.Backplanes;
+using HyperToken.Benchmarks.Channels;
 using HyperToken.Benchmarks.Claims;
 using HyperToken.Benchmarks.Cluster;
 using HyperToken.Benchmarks.Crowded;
@@ -74,6 +75,10 @@ switch (args)
         return await RequestsRun.RunAsync(args[1..]);
     case [RequestNode.Verb]:
         return await RequestNode.RunAsync();
+    case ["channels", ..]:
+        return await ChannelsRun.RunAsync(args[1..]);
+    case [ChannelNode.Verb]:
+        return await ChannelNode.RunAsync();
     case ["keeper", ..]:
         return await KeeperRun.RunAsync(args[1..]);
     case [ClaimAuthor.Verb, var count] when int.TryParse(count, out var stored):

@@ -1,6 +1,7 @@
 using System.Reflection;
 using System.Text;
 using BenchmarkDotNet.Attributes;
+using HyperToken.Benchmarks.Channels;
 using HyperToken.Benchmarks.Claims;
 using HyperToken.Benchmarks.Cluster;
 using HyperToken.Benchmarks.Crowded;
@@ -55,6 +56,7 @@ internal static class Usage
               claims [ROUNDS]            claims and finds a second, beside @libp2p/kad-dht (ROUNDS: {ClaimsRun.DefaultRounds})
               records [ROUNDS]           puts and gets of records, beside @libp2p/kad-dht (ROUNDS: {RecordsRun.DefaultRounds})
               requests [ROUNDS]          requests between two peers, beside js-libp2p's streams (ROUNDS: {RequestsRun.DefaultRounds})
+              channels [ROUNDS]          bytes and delays in channels, beside @libp2p/gossipsub (ROUNDS: {ChannelsRun.DefaultRounds})
               keeper [CLAIMS]            a keeper with a large file: its start and its memory (CLAIMS: {KeeperRun.DefaultClaims})
               crowded [CLIENTS]          the memory of a relay while clients join and leave at once (CLIENTS: {CrowdedRun.DefaultClients})
 

@@ -11,7 +11,7 @@ export default [
             'src/samples/Auction/wwwroot/*.js',
             'tests/browser/*.mjs',
             'tests/load/{idle,delay-lines,live-and-simulated,rooms}.mjs',
-            'tests/load/{rooms,kad-dht}/*.mjs',
+            'tests/load/{rooms,libp2p}/*.mjs',
         ],
     },
     { files: ['src/**/*.js'], languageOptions: { globals: globals.browser } },

@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace HyperToken.Benchmarks.Claims;
 
 /// <summary>Three keepers and an author of one system, each in a process of its own.</summary>
@@ -8,27 +6,10 @@ internal sealed class ClaimFleet(bool hasFiles) : IDisposable
 {
     public const int Keepers = 3;
 
-    public static readonly string RivalFolder = Path.Combine(Comparison.OwnCheckout(), "tests", "load", "kad-dht");
-
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("hypertoken-claims");
     private readonly List<IDisposable> _processes = [];
     private readonly List<string> _addresses = [];
     private ChildProcess? _author;
-
-    /// <summary>Fetches the rival's packages with npm, unless that was done after the last change of their list.</summary>
-    public static async Task InstallRivalAsync()
-    {
-        var installedAt = File.GetLastWriteTimeUtc(Path.Combine(RivalFolder, "node_modules", ".package-lock.json"));
-        if (installedAt > File.GetLastWriteTimeUtc(Path.Combine(RivalFolder, "package.json")))
-            return;
-
-        string[] options = ["install", "--ignore-scripts", "--no-audit", "--no-fund", "--no-package-lock", "--loglevel", "error"];
-        var program = OperatingSystem.IsWindows() ? "npm.cmd" : "npm";
-        using var npm = Process.Start(new ProcessStartInfo(program, options) { WorkingDirectory = RivalFolder })!;
-        await npm.WaitForExitAsync();
-        if (npm.ExitCode != 0)
-            throw new InvalidOperationException($"'npm install' has failed in {RivalFolder}.");
-    }
 
     public async Task StartAsync()
     {
@@ -71,8 +52,7 @@ internal sealed class ClaimFleet(bool hasFiles) : IDisposable
         _folder.Delete(recursive: true);
     }
 
-    private ChildProcess StartRival(string[] args) =>
-        Own(new ChildProcess("node", [Path.Combine(RivalFolder, "peer.mjs"), .. args], new Dictionary<string, string>()));
+    private ChildProcess StartRival(string[] args) => Own(Libp2pRival.Start("kad-dht.mjs", args));
 
     private Task<string?> JoinAsync(ChildProcess peer) => peer.AskAsync<string?>($"join {string.Join(' ', _addresses)}");
 

@@ -22,9 +22,9 @@ internal static class ClaimsRun
         return 0;
     }
 
-    public static async Task PrintAsync(IAsyncEnumerable<Ratio> ratios)
+    public static async Task PrintAsync(IAsyncEnumerable<Ratio> ratios, string rival = "kad-dht")
     {
-        Console.WriteLine("| figure | kad-dht | HyperToken | ratio | worst round |\n|---|--:|--:|--:|--:|");
+        Console.WriteLine($"| figure | {rival} | HyperToken | ratio | worst round |\n|---|--:|--:|--:|--:|");
         await foreach (var ratio in ratios)
         {
             double?[] figures = [ratio.Theirs, ratio.Ours, ratio.Median, ratio.Worst];
@@ -35,7 +35,7 @@ internal static class ClaimsRun
     /// <summary>Runs at most <see cref="MaxRounds"/> rounds, because more would fill a keeper without a file.</summary>
     public static async IAsyncEnumerable<Ratio> MeasureAsync(int rounds)
     {
-        await ClaimFleet.InstallRivalAsync();
+        await Libp2pRival.InstallAsync();
         foreach (var (hasFiles, store) in new[] { (false, "in memory"), (true, "with files") })
         {
             using ClaimFleet theirs = new(hasFiles), ours = new(hasFiles);

@@ -25,7 +25,7 @@ internal static class RecordsRun
 
     public static async IAsyncEnumerable<Ratio> MeasureAsync(int rounds)
     {
-        await ClaimFleet.InstallRivalAsync();
+        await Libp2pRival.InstallAsync();
         using ClaimFleet theirs = new(hasFiles: true), ours = new(hasFiles: true);
         await Task.WhenAll(theirs.StartRivalAsync(), ours.StartAsync());
         foreach (var bytes in Sizes)

@@ -1,5 +1,4 @@
 using HyperToken.Benchmarks.Claims;
-using HyperToken.Benchmarks.Publishing;
 
 namespace HyperToken.Benchmarks.Requests;
 
@@ -24,19 +23,13 @@ internal static class RequestsRun
         }
 
         Console.WriteLine($"Rates with {Load.Callers} requests at once, and delays with one, in {rounds} rounds of {Seconds} s.\n");
-        Console.WriteLine("| figure | js-libp2p | HyperToken | ratio | worst round |\n|---|--:|--:|--:|--:|");
-        await foreach (var ratio in MeasureAsync(rounds))
-        {
-            double?[] figures = [ratio.Theirs, ratio.Ours, ratio.Median, ratio.Worst];
-            Console.WriteLine(Table.Line([ratio.Name, .. figures.Select(Table.Cell)]));
-        }
-
+        await ClaimsRun.PrintAsync(MeasureAsync(rounds), rival: "js-libp2p");
         return 0;
     }
 
     public static async IAsyncEnumerable<Ratio> MeasureAsync(int rounds)
     {
-        await ClaimFleet.InstallRivalAsync();
+        await Libp2pRival.InstallAsync();
         using ChildProcess theirAnswerer = StartRival(), theirs = StartRival();
         using ChildProcess ourAnswerer = new(RequestNode.Verb), ours = new(RequestNode.Verb);
         await Task.WhenAll(LinkAsync(theirs, theirAnswerer), LinkAsync(ours, ourAnswerer));
@@ -73,8 +66,7 @@ internal static class RequestsRun
         }
     }
 
-    private static ChildProcess StartRival() =>
-        new("node", [Path.Combine(ClaimFleet.RivalFolder, "requests.mjs")], new Dictionary<string, string>());
+    private static ChildProcess StartRival() => Libp2pRival.Start("requests.mjs");
 
     private static async Task LinkAsync(ChildProcess asker, ChildProcess answerer) =>
         await asker.DoAsync($"join {await answerer.AskAsync<string>("join")}");

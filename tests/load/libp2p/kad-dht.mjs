@@ -1,6 +1,6 @@
 // One peer of @libp2p/kad-dht, the rival in `bench claims` and `bench records`. It answers each line of its input with a line of JSON, as
 // ClaimAuthor.cs does.
-// Usage: node peer.mjs keeper|author [FOLDER]
+// Usage: node kad-dht.mjs keeper|author [FOLDER]
 import { createPublicKey, generateKeyPairSync, hash, sign, verify } from 'node:crypto';
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
