@@ -30,4 +30,7 @@ internal enum RequestPart
 
     /// <summary>The handler has given up, because the asker's time was over.</summary>
     TimedOut = 6,
+
+    /// <summary>The validator of the request's channel has not accepted it.</summary>
+    Rejected = 7,
 }

@@ -80,6 +80,7 @@ internal sealed class PeerFeatures
             settings,
             incarnation,
             () => Self,
+            () => Broadcasts.Offline.ExpectsOthers,
             authentication,
             new RoutedFrames(DirectRouter, messages, authentication.Verifier, () => Self),
             random,

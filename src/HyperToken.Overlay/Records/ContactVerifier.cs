@@ -15,6 +15,9 @@ internal sealed class ContactVerifier
 
     private readonly PeerCounters _counters;
     private readonly PeerRateLimiter _rateLimiter = new();
+
+    /// <summary>A neighbour passes on the participants of other peers' channels. That must not cost it the budget of its lookups.</summary>
+    private PeerRateLimiter? _participantLimiter;
     private Dictionary<PeerId, Contact> _recent = [];
     private Dictionary<PeerId, Contact> _earlier = [];
 
@@ -51,11 +54,11 @@ internal sealed class ContactVerifier
             case ChannelFrame { Content: VisitFrame or VisitReplyFrame or GreetingReplyFrame } scoped:
                 return Check(from, scoped.Content, now) is { } content ? scoped with { Content = content } : null;
             case VisitFrame visit:
-                return Filter(from.Id, visit.Participants, now) is { } visitors ? visit with { Participants = visitors } : null;
+                return FilterParticipants(from, visit.Participants, now) is { } visitors ? visit with { Participants = visitors } : null;
             case VisitReplyFrame reply:
-                return Filter(from.Id, reply.Participants, now) is { } kept ? reply with { Participants = kept } : null;
+                return FilterParticipants(from, reply.Participants, now) is { } kept ? reply with { Participants = kept } : null;
             case GreetingReplyFrame reply:
-                return Filter(from.Id, reply.Participants, now) is { } named ? reply with { Participants = named } : null;
+                return FilterParticipants(from, reply.Participants, now) is { } named ? reply with { Participants = named } : null;
             default:
                 return frame;
         }
@@ -65,12 +68,18 @@ internal sealed class ContactVerifier
     /// <param name="sender">The peer that sent the contacts. The signature checks count against its budget.</param>
     /// <param name="received">The contacts it sent.</param>
     /// <param name="now">The current time.</param>
-    public IReadOnlyList<Contact>? Filter(in PeerId sender, IReadOnlyList<Contact> received, Instant now)
+    public IReadOnlyList<Contact>? Filter(in PeerId sender, IReadOnlyList<Contact> received, Instant now) =>
+        Filter(sender, received, _rateLimiter, now);
+
+    private List<Contact>? FilterParticipants(Contact from, IReadOnlyList<Contact> received, Instant now) =>
+        Filter(from.Id, received, _participantLimiter ??= new PeerRateLimiter(burst: 4096, perSecond: 200), now);
+
+    private List<Contact>? Filter(in PeerId sender, IReadOnlyList<Contact> received, PeerRateLimiter budget, Instant now)
     {
         var accepted = new List<Contact>(received.Count);
         foreach (var contact in received)
         {
-            if (!ResolveUnlessForged(sender, contact, now, out var known))
+            if (!ResolveUnlessForged(sender, contact, budget, now, out var known))
                 return null;
             if (known is not null)
                 accepted.Add(known);
@@ -84,14 +93,14 @@ internal sealed class ContactVerifier
         var others = new List<SupernodeLoad>(frame.Others.Count);
         foreach (var other in frame.Others)
         {
-            if (!ResolveUnlessForged(from, other.Contact, now, out var known))
+            if (!ResolveUnlessForged(from, other.Contact, _rateLimiter, now, out var known))
                 return null;
             if (known is not null)
                 others.Add(other with { Contact = known });
         }
 
         Contact? rival = null;
-        if (frame.Rival is not null && !ResolveUnlessForged(from, frame.Rival.Contact, now, out rival))
+        if (frame.Rival is not null && !ResolveUnlessForged(from, frame.Rival.Contact, _rateLimiter, now, out rival))
             return null;
 
         return frame with { Others = others, Rival = rival is null ? null : frame.Rival! with { Contact = rival } };
@@ -99,19 +108,20 @@ internal sealed class ContactVerifier
 
     /// <param name="sender">The peer that sent the contact.</param>
     /// <param name="received">The contact it sent.</param>
+    /// <param name="budget">Limits the checks of signatures.</param>
     /// <param name="now">The current time.</param>
     /// <param name="accepted">
     /// The newest verified record with the contact's id. Null if none is cached and the received one cannot be verified, because it is
     /// unsigned or the sender's budget is spent.
     /// </param>
     /// <returns>False if the contact is forged.</returns>
-    private bool ResolveUnlessForged(in PeerId sender, Contact received, Instant now, out Contact? accepted)
+    private bool ResolveUnlessForged(in PeerId sender, Contact received, PeerRateLimiter budget, Instant now, out Contact? accepted)
     {
         accepted = Find(received.Id);
         if (accepted is not null && (accepted.Sequence > received.Sequence || accepted.IsSameAs(received)))
             return true;
 
-        if (!received.IsSigned || !_rateLimiter.TrySpend(sender, now))
+        if (!received.IsSigned || !budget.TrySpend(sender, now))
         {
             _counters.ContactsRefused++;
             return true;

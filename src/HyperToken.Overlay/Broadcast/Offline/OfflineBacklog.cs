@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using HyperToken.Overlay.Broadcast.Chunks;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Peer;
@@ -19,8 +20,7 @@ internal sealed class OfflineBacklog(
 
     // Allocated on first use: most peers are never offline.
     private Queue<HeldMessage>? _waiting;
-    private long _bytes;
-    private bool _expectsOthers;
+    private ByteCount _bytes;
     private bool _isInMemory;
     private Instant _resumesAt;
 
@@ -30,23 +30,29 @@ internal sealed class OfflineBacklog(
     public bool IsEmpty => _waiting is null;
 
     /// <summary>Whether the host has to refuse the application's broadcasts, unless it has leaves that would get them.</summary>
-    public bool IsFull => _bytes >= settings.Repair.MaxBytes;
+    public bool IsFull => !IsEmpty && _bytes.Total >= settings.Repair.MaxBytes;
+
+    /// <summary>Whether a peer without contacts is offline, and not just alone.</summary>
+    public bool ExpectsOthers { get; private set; }
+
+    /// <inheritdoc cref="ByteCount.ShareWith"/>
+    public void ShareLimit(StrongBox<long>? sum) => _bytes.ShareWith(sum);
 
     public void OnSignal(PeerSignal signal)
     {
-        _expectsOthers = signal switch
+        ExpectsOthers = signal switch
         {
             NetworkExpected expected => expected.IsExpected,
             ContactEvicted evicted => !evicted.HasLeft,
             RolePublished { Snapshot: { Role: PeerRole.Leaf, Supernodes.Count: > 0 } } => false,
-            _ => _expectsOthers,
+            _ => ExpectsOthers,
         };
     }
 
     /// <summary>Keeps a message of this peer that has reached nobody. Returns false if nobody misses it, or there is no room.</summary>
     public bool TryKeep(HeldMessage held, Turn turn)
     {
-        if (!settings.KeepsWhileOffline || held.IsOwnHousekeeping || !(_expectsOthers || turn.Neighbours.Table.Count > 0))
+        if (!settings.KeepsWhileOffline || held.IsOwnHousekeeping || !(ExpectsOthers || turn.Neighbours.Table.Count > 0))
             return false;
 
         var messages = held.Envelope.OpenAll();
@@ -72,7 +78,7 @@ internal sealed class OfflineBacklog(
     {
         HideFromRepair();
         var held = _waiting!.Dequeue();
-        _bytes -= held.Length;
+        _bytes.Add(-held.Length);
         if (held.IsChunk)
             chunks.TakeSlots(held);
         else
@@ -112,7 +118,7 @@ internal sealed class OfflineBacklog(
     private void Add(HeldMessage held, Instant now)
     {
         (_waiting ??= []).Enqueue(held);
-        _bytes += held.Length;
+        _bytes.Add(held.Length);
         if (held.IsChunk)
             chunks.FreeSlots(held);
         else

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
@@ -54,6 +55,13 @@ internal sealed class BroadcastFilter(
     public int Count => Queue.Count + _large.Count;
 
     public Instant NextDeadline => Instant.EarliestOf(Queue.NextDeadline, _large.NextDeadline, withheld.NextDeadline);
+
+    /// <inheritdoc cref="ByteCount.ShareWith"/>
+    public void ShareLimits(StrongBox<long>? small, StrongBox<long>? large)
+    {
+        Queue.ShareLimit(small);
+        _large.ShareLimit(large);
+    }
 
     /// <summary>Whether a message is neither delivered nor missing, because it is held back or was dropped.</summary>
     public bool Knows(in MessageId id) => Queue.Find(id) is not null || declines.FindDropped(id) is not null;

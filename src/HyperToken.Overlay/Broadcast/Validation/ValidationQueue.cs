@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 
 namespace HyperToken.Overlay.Broadcast.Validation;
 
@@ -12,7 +13,7 @@ internal sealed class ValidationQueue(int maxMessages, long maxBytes)
     private readonly SortedSet<ValidationTask> _asked = new(ByPlace);
     private readonly SortedSet<ValidationTask> _postponed = new(ByPlace);
     private readonly Dictionary<StreamId, RangeSet> _numbers = [];
-    private long _bytes;
+    private ByteCount _bytes;
     private long _scheduled;
 
     /// <summary>The number of messages.</summary>
@@ -20,13 +21,16 @@ internal sealed class ValidationQueue(int maxMessages, long maxBytes)
 
     public Instant NextDeadline => Instant.Min(_asked.Min?.Place.DueAt ?? Instant.Never, _postponed.Min?.Place.DueAt ?? Instant.Never);
 
+    /// <inheritdoc cref="ByteCount.ShareWith"/>
+    public void ShareLimit(StrongBox<long>? sum) => _bytes.ShareWith(sum);
+
     public ValidationTask? Find(in MessageId id) => _byId.GetValueOrDefault(id);
 
     /// <summary>Returns the numbers of a stream's messages that are here, so that repair does not fetch them, or null.</summary>
     public RangeSet? NumbersOf(in StreamId stream) => _numbers.GetValueOrDefault(stream);
 
     public bool HasRoomFor(ValidationTask task) =>
-        Count == 0 || (Count + task.Messages.Length <= maxMessages && _bytes + task.Bytes <= maxBytes);
+        Count == 0 || (Count + task.Messages.Length <= maxMessages && _bytes.Total + task.Bytes <= maxBytes);
 
     /// <summary>
     /// Finds the task to give up for a new one: that whose next attempt is furthest away, because it has failed most often.
@@ -53,7 +57,7 @@ internal sealed class ValidationQueue(int maxMessages, long maxBytes)
         (task.Request is null ? _postponed : _asked).Add(task);
         _byId.Add(task.Id, task);
         Count += task.Messages.Length;
-        _bytes += task.Bytes;
+        _bytes.Add(task.Bytes);
         if (task.IsLarge)
             return;
 
@@ -77,7 +81,7 @@ internal sealed class ValidationQueue(int maxMessages, long maxBytes)
         _asked.Remove(task);
         _postponed.Remove(task);
         Count -= task.Messages.Length;
-        _bytes -= task.Bytes;
+        _bytes.Add(-task.Bytes);
 
         var envelope = task.Arrival.Envelope;
         if (task.IsLarge || NumbersOf(envelope.Stream) is not { } numbers)

@@ -22,6 +22,7 @@ internal sealed class ChannelExchange : IPeerFeature
     /// <param name="settings">The peer's settings.</param>
     /// <param name="incarnation">A number that is higher on every start of this peer.</param>
     /// <param name="self">Returns the peer's latest contact record.</param>
+    /// <param name="expectsNetwork">See <see cref="ChannelContext.ExpectsNetwork"/>.</param>
     /// <param name="authentication">Signs and verifies for the whole network.</param>
     /// <param name="routed">Sends frames where there is no link.</param>
     /// <param name="random">The peer's source of randomness.</param>
@@ -31,6 +32,7 @@ internal sealed class ChannelExchange : IPeerFeature
         PeerSettings settings,
         ulong incarnation,
         Func<Contact> self,
+        Func<bool> expectsNetwork,
         MessageAuthentication authentication,
         RoutedFrames routed,
         RandomSource random,
@@ -44,6 +46,7 @@ internal sealed class ChannelExchange : IPeerFeature
         _context = new ChannelContext(settings, incarnation, random, counters, scratch)
         {
             Self = self,
+            ExpectsNetwork = expectsNetwork,
             Authentication = authentication,
             Links = links,
             Rendezvous = new Rendezvous(self().Id, links, random, counters, CrowdOf),
@@ -171,7 +174,12 @@ internal sealed class ChannelExchange : IPeerFeature
             case LinkClosed closed:
                 OnLinkClosed(closed, turn);
                 break;
-            case PeerWoke or JoinCompleted or SendQueuesSampled { ForBroadcasts: true }:
+            case SendQueuesSampled { ForBroadcasts: true }:
+                ChannelId[] awaiting = [.. _context.AwaitingSample];
+                _context.AwaitingSample.Clear();
+                Array.ForEach(awaiting, channel => Tell(channel, signal, turn));
+                break;
+            case PeerWoke or JoinCompleted:
                 TellAll(signal, turn);
                 break;
         }
@@ -218,6 +226,8 @@ internal sealed class ChannelExchange : IPeerFeature
 
         scope.Role.End(inner);
         _channels.Remove(scope);
+        _context.AwaitingSample.Remove(scope.Id);
+        _context.ShareLimits(scope.Broadcasts, areShared: false);
     }
 
     private void Shrink(ChannelScope scope, Turn turn)
@@ -262,9 +272,11 @@ internal sealed class ChannelExchange : IPeerFeature
             Links.Send(from, frame.Channel, GoodbyeFrame.Instance, turn);
     }
 
+    /// <summary>A direct message may be longer than a frame, and links would close at a payload that is forwarded from it.</summary>
     private void OnRoutedFrame(EnvelopeBody message, Turn turn)
     {
         if (_routed.Open(message, turn.Now) is var (from, frame)
+            && !(frame.Payload?.Envelope.Length > _context.Settings.Broadcast.MaxFramePayloadBytes)
             && _context.Authentication.Check(from, frame, turn.Now) is ChannelFrame known)
             OnFrame(from, known, LinkTrust.None, turn);
         else

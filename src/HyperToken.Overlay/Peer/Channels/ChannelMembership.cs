@@ -28,6 +28,10 @@ internal sealed class ChannelMembership
 
     public bool HasEnded => _stage == Stage.Outside;
 
+    /// <summary>Returns the number of own messages that no other peer is known to have.</summary>
+    public static int UnconfirmedIn(BroadcastOutbox outbox) =>
+        Math.Max(outbox.OwnUnacknowledged, outbox.Unconfirmed.Count) + outbox.Unconfirmed.GivenUp;
+
     public void Begin(Instant now) => Enter(Stage.Joining, now + JoinTimeout);
 
     public void End(Instant now) => Enter(Stage.Leaving, now + LeaveTimeout);
@@ -48,11 +52,11 @@ internal sealed class ChannelMembership
             NextDeadline = now + LeaveTimeout;
 
         _confirmedBytes = outbox.Unconfirmed.ConfirmedBytes;
-        if (outbox.OwnUnacknowledged > 0 && now < NextDeadline)
+        if (outbox.OwnUnacknowledged + outbox.Unconfirmed.Count > 0 && now < NextDeadline)
             return null;
 
         Enter(Stage.Outside, Instant.Never);
-        return new ChannelLeft(channel, outbox.Unconfirmed.Count);
+        return new ChannelLeft(channel, UnconfirmedIn(outbox));
     }
 
     private void Enter(Stage stage, Instant deadline)

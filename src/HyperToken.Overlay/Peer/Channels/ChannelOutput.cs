@@ -31,7 +31,7 @@ internal sealed class ChannelOutput(ChannelId channel, ChannelLinks links) : IPe
             return;
 
         Delivered++;
-        Signal(new ChannelDelivery(channel, body, hops));
+        Network.Signal(new ChannelDelivery(channel, body, hops));
     }
 
     public PeerSignal? TakeSignal() => _signals.TryDequeue(out var signal) ? signal : null;

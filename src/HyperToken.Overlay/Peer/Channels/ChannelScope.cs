@@ -44,6 +44,7 @@ internal sealed class ChannelScope
             settings, context.CreateMessageFactory(self), context.Authentication.Within(id), _neighbours, strategy: null, Memory,
             context.Random, context.Scratch);
         Broadcasts.Repair.OnStarted(network.Now);
+        context.ShareLimits(Broadcasts, areShared: true);
         Role = CreateRole(BeginTurn(network));
     }
 
@@ -143,6 +144,7 @@ internal sealed class ChannelScope
     {
         var filter = hasValidator ? Broadcasts.StartFilter() : Broadcasts.Filter;
         filter?.HasValidator = hasValidator;
+        _context.ShareLimits(Broadcasts, areShared: true);
     }
 
     /// <summary>Returns null if the frame's sender does not belong to the channel.</summary>
@@ -214,9 +216,14 @@ internal sealed class ChannelScope
     {
         while (_output.TakeSignal() is { } signal)
         {
-            if (signal is ChannelSignal or SendQueuesWanted)
+            if (signal is ChannelSignal)
             {
                 Network.Signal(signal);
+            }
+            else if (signal is SendQueuesWanted)
+            {
+                if (_context.AwaitingSample.Add(Id) && _context.AwaitingSample.Count == 1)
+                    Network.Signal(signal);
             }
             else if (signal is ContactAdded or ContactEvicted || !PeerWiring.AddresseesOf(signal).HasFlag(PeerPart.Application))
             {

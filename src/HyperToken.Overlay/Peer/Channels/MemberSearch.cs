@@ -19,7 +19,7 @@ internal sealed class MemberSearch(ChannelId channel, ChannelMembership membersh
     // Null stands for the application.
     private readonly List<Contact?> _askers = [];
 
-    private bool _hasSkippedSuspects;
+    private bool _hasSkippedAny;
 
     public Instant NextDeadline { get; private set; } = Instant.Never;
 
@@ -27,8 +27,9 @@ internal sealed class MemberSearch(ChannelId channel, ChannelMembership membersh
     /// <param name="leaf">The leaf that asks, or null for the application.</param>
     /// <param name="table">The participants.</param>
     /// <param name="ownMembers">The members that this peer stands for.</param>
+    /// <param name="isTableWhole">False while this peer has yet to meet the others.</param>
     /// <param name="turn">The current turn.</param>
-    public void Begin(Contact? leaf, NeighbourSnapshot table, IEnumerable<PeerId> ownMembers, Turn turn)
+    public void Begin(Contact? leaf, NeighbourSnapshot table, IEnumerable<PeerId> ownMembers, bool isTableWhole, Turn turn)
     {
         if (!_askers.Exists(asker => asker?.Id == leaf?.Id))
             _askers.Add(leaf);
@@ -38,7 +39,7 @@ internal sealed class MemberSearch(ChannelId channel, ChannelMembership membersh
             return;
 
         NextDeadline = turn.Now + Timeout;
-        _hasSkippedSuspects = table.Entries.Any(entry => entry.IsSuspect);
+        _hasSkippedAny = !isTableWhole || table.Entries.Any(entry => entry.IsSuspect);
         foreach (var participant in table.Closest(table.Self, table.K, skipSuspects: true))
         {
             _awaited.Add(participant.Id);
@@ -76,7 +77,7 @@ internal sealed class MemberSearch(ChannelId channel, ChannelMembership membersh
     /// <summary>Answers the askers with the members so far.</summary>
     public void End(Turn turn)
     {
-        var isPartial = _awaited.Count > 0 || _hasSkippedSuspects;
+        var isPartial = _awaited.Count > 0 || _hasSkippedAny;
         foreach (var leaf in _askers)
         {
             var asker = leaf?.Id ?? turn.Neighbours.Table.Self;

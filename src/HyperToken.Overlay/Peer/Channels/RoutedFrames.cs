@@ -73,8 +73,8 @@ internal sealed class RoutedFrames(DirectRouter router, MessageFactory messages,
     /// <summary>Returns the frame in a direct message and its sender, or null if either is invalid.</summary>
     public (Contact From, ChannelFrame Frame)? Open(EnvelopeBody message, Instant now)
     {
-        if (Read(message) is not var (from, frame) || from.Id != message.Origin || from.Mode == ContactMode.Leaf
-            || (message.Proof is not null && verifier?.Filter(from.Id, [from], now) is not [_]))
+        if (Read(message) is not var (named, frame) || named.Id != message.Origin || Meeting.Rendezvous.Handles(frame.Content)
+            || (verifier is null ? [named] : verifier.Filter(named.Id, [named], now)) is not [{ Mode: ContactMode.Server } from])
             return null;
 
         // The sender's dial has failed, but this peer's may work. So the first answer tries that.

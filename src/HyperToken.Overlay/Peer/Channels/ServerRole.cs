@@ -51,6 +51,9 @@ internal sealed class ServerRole : IChannelRole
     public IEnumerable<Contact>? Crowd =>
         Participants.Table.Count > VisitFrame.MaxParticipants ? Participants.Responsive.Append(_context.Self()) : null;
 
+    /// <summary>Such a peer would be its own keeper, and conclude that it is the only member.</summary>
+    private bool IsOffline => _scope.Network.Neighbours is { Table.Count: 0, Linked.Count: 0 } && _context.ExpectsNetwork();
+
     /// <summary>The members that this peer stands for.</summary>
     private IEnumerable<PeerId> OwnMembers =>
         _leaves.Select(leaf => leaf.Id).Concat(_scope.IsListed ? [Participants.Table.Self] : []);
@@ -84,7 +87,7 @@ internal sealed class ServerRole : IChannelRole
         if (Carries(from.Id))
         {
             if (frame is ListMembersFrame)
-                _search.Begin(from, Participants.Table, OwnMembers, turn);
+                Search(from, turn);
 
             return;
         }
@@ -153,7 +156,7 @@ internal sealed class ServerRole : IChannelRole
         if (_mergeAt <= turn.Now || (_mergeAt == Instant.Never && _scope.HasMessages))
             LookForOtherGroups(turn);
 
-        if (_visits.TakeDue(turn.Now) is { } purpose)
+        if (_visits.TakeDue(turn.Now) is { } purpose && !IsOffline)
         {
             var visit = new VisitFrame([_context.Self()], purpose, KeptParticipants.Lifetime, Participants.Filter(turn.Now));
             _context.Rendezvous.Route(_scope.Id, visit, _visits.NextPaths(isAlone: Participants.Table.Count == 0), _scope.Network);
@@ -164,14 +167,18 @@ internal sealed class ServerRole : IChannelRole
         SettleIfDone(turn);
     }
 
-    public void ListMembers(Turn turn) => _search.Begin(leaf: null, Participants.Table, OwnMembers, turn);
+    public void ListMembers(Turn turn) => Search(leaf: null, turn);
 
     public void End(Turn turn)
     {
         Participants.SayGoodbye(turn);
         _leaves.ForEach(leaf => turn.Send(leaf, GoodbyeFrame.Instance));
         _search.End(turn);
+        _visits.End(turn.Now);
     }
+
+    private void Search(Contact? leaf, Turn turn) =>
+        _search.Begin(leaf, Participants.Table, OwnMembers, isTableWhole: IsSettled && !IsOffline, turn);
 
     private void PublishLeaves(Turn turn) =>
         _scope.UseRole(_leaves is [] ? null : new RoleSnapshot(PeerRole.Supernode, [], [.. _leaves], []), turn);

@@ -166,6 +166,7 @@ internal sealed class RequestExchange : IPeerFeature
             RequestPart.Answer => null,
             RequestPart.NoHandler => RequestFailure.NoHandler,
             RequestPart.Busy => RequestFailure.Busy,
+            RequestPart.Rejected => RequestFailure.Rejected,
             RequestPart.TimedOut => RequestFailure.TimedOut,
             _ => RequestFailure.Failed,
         };

@@ -1,3 +1,4 @@
+using HyperToken.Overlay.Broadcast.Offline;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
@@ -107,14 +108,59 @@ public sealed class ChannelNetworkTests
         Assert.Equal([byDistance[^2]], _signals.Where(each => each.Signal is ChannelDelivery).Select(each => each.Node));
     }
 
+    [Fact]
+    public void A_server_that_has_not_reached_its_network_should_keep_its_messages_and_not_believe_that_it_is_alone()
+    {
+        var network = Start(Settings, peers: 3);
+        Join(network, network.Nodes[0], Poker);
+        var offline = Watch(network.Add());
+        offline.Do(peer => peer.Handle(new NetworkExpected(IsExpected: true), network.Now));
+        Join(network, offline, Poker);
+
+        Broadcast(network, offline, Poker, bytes: 1);
+        Run(network, offline, Poker, (scope, turn) => scope.Role.ListMembers(turn));
+        network.RunFor(TimeSpan.FromMinutes(10));
+        offline.Do(peer => peer.Join([network.Nodes[1].Contact], network.Now));
+        network.RunFor(TimeSpan.FromSeconds(30));
+
+        Assert.Contains(_signals, each => each.Signal is MembersListed { IsPartial: true });
+        Assert.Equal([network.Nodes[0]], _signals.Where(each => each.Signal is ChannelDelivery).Select(each => each.Node));
+    }
+
+    [Fact]
+    public void All_channels_of_an_offline_peer_should_share_its_room_and_a_leave_should_report_what_is_lost()
+    {
+        var repair = Settings.Broadcast.Repair with { MaxBytes = 1 << 20 };
+        var network = new VirtualNetwork(Settings with { Broadcast = Settings.Broadcast with { Repair = repair } });
+        var offline = Watch(network.Add());
+        offline.Do(peer => peer.Handle(new NetworkExpected(IsExpected: true), network.Now));
+        foreach (var channel in (ChannelId[])[Poker, Chess])
+        {
+            Join(network, offline, channel);
+            for (var i = 0; i < 30; i++)
+                Broadcast(network, offline, channel, bytes: 20_000);
+        }
+
+        network.RunFor(TimeSpan.FromSeconds(1));
+        Assert.True(ScopeOf(offline, Chess).Broadcasts.Outbox.IsOfflineBacklogFull);
+        Run(network, offline, Poker, (scope, turn) => scope.Leave(turn));
+        network.RunFor(TimeSpan.FromSeconds(9));
+        Assert.DoesNotContain(_signals, each => each.Signal is ChannelLeft);
+        network.RunFor(TimeSpan.FromSeconds(2));
+
+        Assert.Contains((offline, new ChannelLeft(Poker, Unconfirmed: 30)), _signals);
+        Assert.False(ScopeOf(offline, Chess).Broadcasts.Outbox.IsOfflineBacklogFull);
+    }
+
     private static ChannelScope ScopeOf(VirtualNode node, ChannelId channel) => node.Peer.Peer.Features.Channels.Find(channel)!;
 
-    private static void Broadcast(VirtualNetwork network, VirtualNode node, ChannelId channel, int bytes)
+    private static void Broadcast(VirtualNetwork network, VirtualNode node, ChannelId channel, int bytes) =>
+        Run(network, node, channel, (scope, turn) => scope.Broadcasts.Outbox.Add("move", new byte[bytes], clientId: null, turn));
+
+    private static void Run(VirtualNetwork network, VirtualNode node, ChannelId channel, Action<ChannelScope, Turn> input)
     {
         var scope = ScopeOf(node, channel);
-        node.Do(peer => peer.Run(turn => peer.Peer.Features.Channels.Run(scope, turn, Publish), network.Now));
-
-        void Publish(Turn turn) => scope.Broadcasts.Outbox.Add("move", new byte[bytes], clientId: null, turn);
+        node.Do(peer => peer.Run(turn => peer.Peer.Features.Channels.Run(scope, turn, inner => input(scope, inner)), network.Now));
     }
 
     private void Join(VirtualNetwork network, VirtualNode node, ChannelId channel)
@@ -127,15 +173,17 @@ public sealed class ChannelNetworkTests
     {
         var network = new VirtualNetwork(settings);
         network.JoinAll(peers, every: TimeSpan.FromMilliseconds(200));
-        foreach (var node in network.Nodes)
-        {
-            node.Signalled = signal =>
-            {
-                if (signal is ChannelSignal scoped)
-                    _signals.Add((node, scoped));
-            };
-        }
-
+        network.Nodes.ForEach(node => Watch(node));
         return network;
+    }
+
+    private VirtualNode Watch(VirtualNode node)
+    {
+        node.Signalled = signal =>
+        {
+            if (signal is ChannelSignal scoped)
+                _signals.Add((node, scoped));
+        };
+        return node;
     }
 }

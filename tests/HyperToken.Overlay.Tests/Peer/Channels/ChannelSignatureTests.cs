@@ -1,8 +1,13 @@
+using Google.Protobuf;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Peer.Channels;
+using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Tests.Support;
 using HyperToken.Overlay.Wire;
+using RoutedFrame = HyperToken.Overlay.Wire.Messages.RoutedFrame;
 
 namespace HyperToken.Overlay.Tests.Peer.Channels;
 
@@ -67,6 +72,25 @@ public sealed class ChannelSignatureTests : IDisposable
         var verdict = _receiver.Peer.Receive(_origin.Contact, new ChannelFrame(Poker, new GreetingReplyFrame([forged])), Instant.Zero);
 
         Assert.Equal(FrameVerdict.Forged, verdict);
+    }
+
+    [Theory]
+    [InlineData(false, 1, true)]
+    [InlineData(true, 1, false)]
+    [InlineData(false, 2 << 20, false)]
+    public void A_direct_message_should_bring_no_frame_that_a_link_would_refuse(bool isSenderForged, int length, bool isDelivered)
+    {
+        using var stranger = new SignedPeer("stranger");
+        var sender = ContactCodec.ToRecord(stranger.Contact);
+        sender.Sequence += isSenderForged ? 1UL : 0;
+        EnvelopeBody[] move = [new(stranger.Contact.Id, Incarnation: 1, Sequence: 1, CreatedMicros: 0, "move", new byte[length])];
+        var envelope = Envelope.Seal(move, new MessageSigner(stranger.Keys).Within(Poker).SignNow(move));
+        var frame = new ChannelFrame(Poker, new BroadcastFrame(new HopHeader(move[0].Id, BroadcastPlan.Tree, 9, 1), envelope)).Encode();
+        var routed = new RoutedFrame { Sender = sender, Frame = ByteString.CopyFrom([.. frame.Head.Span, .. frame.Tail.Span]) };
+
+        _receiver.Peer.Handle(new RoutedFrameArrived(move[0] with { Payload = routed.ToByteArray() }), Instant.Zero);
+
+        Assert.Equal(isDelivered, _receiver.Host.Take<ChannelDelivery>().Count > 0);
     }
 
     private FrameVerdict Receive(BroadcastFrame payload, ChannelId? channel)

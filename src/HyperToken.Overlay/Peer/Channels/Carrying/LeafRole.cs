@@ -7,7 +7,7 @@ namespace HyperToken.Overlay.Peer.Channels.Carrying;
 
 /// <summary>
 /// A leaf in a channel. One of its supernodes is the <em>carrier</em>, which takes its place among the participants: the primary, unless
-/// that refuses or has withheld messages. The leaf's heartbeats watch the carrier for all channels at once.
+/// that refuses, or has withheld or declined messages. The leaf's heartbeats watch the carrier for all channels at once.
 /// </summary>
 internal sealed class LeafRole : IChannelRole
 {
@@ -22,7 +22,13 @@ internal sealed class LeafRole : IChannelRole
     private readonly HashSet<PeerId> _full = [];
     private readonly Instant _attachedBy;
 
-    /// <summary>The supernode that is to become the carrier, until it has met the other participants.</summary>
+    /// <summary>The supernodes that are members too, and whose validators have declined a message of this leaf.</summary>
+    private readonly HashSet<PeerId> _declining = [];
+
+    /// <summary>
+    /// The supernode that is to become the carrier, until it has met the other participants. Earlier, it would acknowledge messages
+    /// that it can pass to nobody.
+    /// </summary>
     private Contact? _next;
 
     private Instant _requestAt = Instant.Never;
@@ -57,6 +63,8 @@ internal sealed class LeafRole : IChannelRole
             OnReply(from, reply.Outcome, turn);
         else if (frame is GoodbyeFrame && from.Id == Carrier?.Id)
             LoseCarrier(turn);
+        else if (frame is DeclineFrame && from.Id == Carrier?.Id)
+            OnDeclined(from, turn);
         else if (frame is MemberListFrame list && _listDeadline != Instant.Never)
             EndList(list, turn);
     }
@@ -74,7 +82,6 @@ internal sealed class LeafRole : IChannelRole
                 Choose(turn);
                 break;
             case ContactDistrusted:
-                _scope.Network.Signal(signal);
                 Choose(turn);
                 break;
             case ContactSuspected:
@@ -118,12 +125,23 @@ internal sealed class LeafRole : IChannelRole
             turn.Send(supernode, GoodbyeFrame.Instance);
     }
 
+    /// <summary>The message waits for the next carrier. If there is none, the channel's broadcasts give it up.</summary>
+    private void OnDeclined(Contact carrier, Turn turn)
+    {
+        _declining.Add(carrier.Id);
+        if (FindBest(turn) is { } best && !_declining.Contains(best.Id))
+            LoseCarrier(turn);
+    }
+
+    private Contact? FindBest(Turn turn) => Supernodes
+        .Where(each => !_full.Contains(each.Id) && !ChannelLinks.LacksChannels(each, turn.Neighbours))
+        .MinBy(each => _declining.Contains(each.Id) || _scope.Broadcasts.Router.Scores.IsDistrusted(each.Id, turn.Now));
+
     private void Choose(Turn turn)
     {
         _full.IntersectWith(Supernodes.Select(supernode => supernode.Id));
-        var scores = _scope.Broadcasts.Router.Scores;
-        var best = Supernodes.Where(each => !_full.Contains(each.Id) && !ChannelLinks.LacksChannels(each, turn.Neighbours))
-            .MinBy(each => scores.IsDistrusted(each.Id, turn.Now));
+        _declining.IntersectWith(Supernodes.Select(supernode => supernode.Id));
+        var best = FindBest(turn);
         if (best is not null && best.Id == _next?.Id)
             return;
 
@@ -175,10 +193,6 @@ internal sealed class LeafRole : IChannelRole
                 _requestAt = Instant.Never;
                 break;
 
-            // The former carrier goes on until the new one can take over without a gap.
-            case CarryOutcome.Accepted when Carrier is null:
-                UseCarrier(from, turn);
-                break;
             case CarryOutcome.Full:
                 _full.Add(from.Id);
                 _next = null;

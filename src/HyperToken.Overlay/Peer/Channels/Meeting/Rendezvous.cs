@@ -28,6 +28,9 @@ internal sealed class Rendezvous(
     /// <summary>A neighbour passes on the visits of many others, each with up to five replies.</summary>
     private readonly PeerRateLimiter _limiter = new(burst: 4096, perSecond: 2000);
 
+    /// <summary>A hand-over looks at every kept channel.</summary>
+    private TokenBucket _handOvers = new(burst: 16, TimeSpan.FromSeconds(1));
+
     public Instant NextDeadline => _kept.NextExpiry;
 
     /// <summary>The number of channels for which this peer is a keeper.</summary>
@@ -64,6 +67,10 @@ internal sealed class Rendezvous(
     /// <summary>Sends a server that is new, or may have restarted, the participants that it should keep.</summary>
     public void HandOverTo(Contact server, Turn turn)
     {
+        var table = turn.Neighbours.Table;
+        if (KeptCount == 0 || !Array.Exists(table.Closest(self, table.K), near => near.Id == server.Id) || !_handOvers.TryTake(turn.Now))
+            return;
+
         foreach (var (channel, visit) in _kept.HandOvers(IsKeptThere, turn.Now).Take(MaxHandOvers))
             links.Send(server, channel, visit, turn);
 

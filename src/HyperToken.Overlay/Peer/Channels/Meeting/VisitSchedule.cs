@@ -74,6 +74,12 @@ internal sealed class VisitSchedule(ChannelContext context, Instant began)
         _pause = Durations.Shorter(PauseGrowth * _pause, RenewalInterval);
     }
 
+    public void End(Instant now)
+    {
+        if (_isReserved)
+            context.CancelRequest(now);
+    }
+
     /// <summary>Asks for one visit now.</summary>
     public void VisitOnce(Instant now)
     {
