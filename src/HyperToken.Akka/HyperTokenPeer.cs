@@ -50,7 +50,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
         _introductions = new CallQueue("introductions", Settings.Link.MaxDials, Settings.Peer.Calls, Requester);
         _bans = new PeerBans(Requester, Memory, blueprint.BanFile, runtime.Clock);
         Sender = new PeerSender(blueprint.Publications, blueprint.OwnValidation, Requester, LifeCycle, Settings, limitLog, CreateLog);
-        Channels = new PeerChannels(blueprint, Requester, Sender);
+        Channels = new PeerChannels(blueprint.Channels.Setup, Requester, Sender);
         Claims = new PeerClaims(Requester, Settings.Peer.Calls, ClaimFile, runtime.Clock);
         _records = new PeerNamedRecords(Claims.AskAsync);
         Subscriptions = new PeerSubscriptions(Id, blueprint.Subscribers, Requester, extension.Guardian, Settings, limitLog);

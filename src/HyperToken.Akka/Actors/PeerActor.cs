@@ -87,7 +87,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
 
         var name = memory.Self.Id.ShortId;
         _channels = blueprint.Channels;
-        _publishing = new PublisherSetup(name, Self, this, _book, settings, blueprint.Clock, blueprint.Materializer, _log);
+        _publishing = new PublisherSetup(name, Self, this, _peer.Features, _book, settings, blueprint.Clock, blueprint.Materializer, _log);
         _publisher = new Publisher(
             _publishing, blueprint.Publications, _peer.Features.Network, now => _peer.BeginTurn(now, this), _protocols);
         _unsent = new UnsentMessages(_peer, _publisher, _channels, _book);

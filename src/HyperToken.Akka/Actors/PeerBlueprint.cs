@@ -29,7 +29,7 @@ internal sealed class PeerBlueprint
         Memory.Bans = PeerBans.Load(BanFile, self.Id, Clock);
         LifeCycle = new PeerLifeCycle(runtime, cluster);
         Publications = new PublishQueue(settings.Publish) { DescribeObstacle = DescribeMissingSupernode };
-        Channels = new ChannelProtocol(this);
+        Channels = new ChannelProtocol(new ChannelSetup(runtime, self, settings, Subscribers, Publications));
     }
 
     public PeerRuntime Runtime { get; }
@@ -79,7 +79,11 @@ internal sealed class PeerBlueprint
 
     public ulong RandomSeed { get; init; }
 
-    public IPeerObserver? Observer { get; init; }
+    public IPeerObserver? Observer
+    {
+        get => Channels.Setup.Observer;
+        init => Channels.Setup.Observer = value;
+    }
 
     /// <inheritdoc cref="PeerOptions.Disposal"/>
     public Func<Task>? Disposal { get; init; }

@@ -50,7 +50,7 @@ internal sealed class Answering(HyperTokenPeer peer, ChannelSeat? channel)
             // The core has asked the validator about requests outside channels.
             if (channel?.Validator is { } validator
                 && (await validator.JudgeAsync(request).ConfigureAwait(false))?.Kind != VerdictKind.Accept)
-                throw new RequestException("Its validator has not accepted the request.");
+                throw new RequestRejectedException();
 
             var answer = await handler(Read<TRequest>(request), stop).ConfigureAwait(false);
             return _payloads.Write(answer ?? throw new InvalidOperationException("A handler's answer must not be null."));

@@ -12,7 +12,7 @@ internal static class MemberAsking
     /// <summary>The wait doubles for each silent member, so that a large answer is not sent many times.</summary>
     private static readonly TimeSpan FirstWait = TimeSpan.FromSeconds(2);
 
-    public static async Task<ReadOnlyMemory<byte>> AskAsync(
+    public static async Task<TAnswer> AskAsync<TAnswer>(
         HyperTokenPeer peer, ChannelSeat seat, string type, ReadOnlyMemory<byte> payload, TimeSpan? timeout, CancellationToken stop)
     {
         var limit = PeerAsking.TimeoutOf(peer, timeout);
@@ -33,7 +33,7 @@ internal static class MemberAsking
             await ended.CancelAsync().ConfigureAwait(false);
         }
 
-        Task<ReadOnlyMemory<byte>> Ask(PeerId member) => peer.Requests.AskAsync(member, type, payload, limit, ended.Token, seat.Id);
+        Task<TAnswer> Ask(PeerId member) => PeerAsking.AskAsync<TAnswer>(peer, member, type, payload, limit, seat.Id, ended.Token);
     }
 
     /// <summary>An empty list counts only if every participant has answered. Otherwise the next one may have a member.</summary>
@@ -51,10 +51,10 @@ internal static class MemberAsking
         }
     }
 
-    private static async Task<ReadOnlyMemory<byte>> AskInTurnAsync(
-        Queue<PeerId> members, Func<PeerId, Task<ReadOnlyMemory<byte>>> ask, string channel, CancellationToken stop)
+    private static async Task<TAnswer> AskInTurnAsync<TAnswer>(
+        Queue<PeerId> members, Func<PeerId, Task<TAnswer>> ask, string channel, CancellationToken stop)
     {
-        List<Task<ReadOnlyMemory<byte>>> open = [];
+        List<Task<TAnswer>> open = [];
         var wait = FirstWait;
         while (true)
         {

@@ -125,8 +125,7 @@ public sealed class PeerChannel : IAsyncDisposable
     public async Task<TAnswer> AskAsync<TAnswer>(string type, object request, TimeSpan? timeout = null, CancellationToken stop = default)
     {
         var payload = PeerMessages.PayloadOf(_peer, request);
-        var answer = await MemberAsking.AskAsync(_peer, Seat, type, payload, timeout, stop).ConfigureAwait(false);
-        return PeerAsking.ReadAnswer<TAnswer>(_peer, answer, "a member", type);
+        return await MemberAsking.AskAsync<TAnswer>(_peer, Seat, type, payload, timeout, stop).ConfigureAwait(false);
     }
 
     /// <summary>Asks one member, which handles the request at most once.</summary>

@@ -19,6 +19,9 @@ internal sealed class PackSource(
     /// <summary>The approximate size of an element. It holds several packs, which then share one demand signal and one write.</summary>
     private const int ElementBytes = 128 << 10;
 
+    /// <summary>The longest element that counts as quiet.</summary>
+    private const int QuietBytes = 4 << 10;
+
     private PackStream? _stream = new(peer, owner, clock, materializer);
 
     /// <summary>The stream's latest notice. Null before the first, and from each push until the stream responds.</summary>
@@ -26,6 +29,9 @@ internal sealed class PackSource(
     private OutgoingPacks _next = new();
     private OutgoingPacks _pushed = new();
     private bool _isFilling;
+
+    /// <summary>One token for each byte, 8,000 a second.</summary>
+    private TokenBucket _quiet = new(burst: 2 * QuietBytes, TimeSpan.FromMicroseconds(125));
 
     public bool HasDemand => _lastNotice is PackStream.Demand;
 
@@ -69,6 +75,16 @@ internal sealed class PackSource(
             full.AddLink(failover);
 
         return false;
+    }
+
+    /// <summary>Returns whether the element is so short, and this source so rarely used, that others must have filled its links.</summary>
+    public bool TryCountAsQuiet(Instant now)
+    {
+        if (IsElementEmpty || _next.Bytes > QuietBytes || now < _quiet.NextTokenAt)
+            return false;
+
+        _quiet.Take(_next.Bytes, now);
+        return true;
     }
 
     /// <summary>Ends the element, and pushes it unless it is empty.</summary>

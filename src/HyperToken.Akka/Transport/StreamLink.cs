@@ -26,6 +26,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     private const int Open = 0, ClosedAsUnneeded = 1, ClosedOtherwise = 2;
 
     private readonly IByteStream _stream;
+    private readonly CapacityWaiters _waiters = new();
     private readonly LinkQueue _queue;
     private readonly FrameWriter _writer;
     private readonly LinkReader _reader;
@@ -42,7 +43,6 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     private volatile bool _isEnded;
     private volatile bool _isFaulty;
     private volatile List<Frame?>? _sentBeforeHello = [];
-    private Action? _onCapacity;
 
     /// <param name="stream">The stream. The link owns it from now on.</param>
     /// <param name="self">The peer on this side.</param>
@@ -215,7 +215,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
             return true;
 
         // Check again: the link may have freed capacity or closed before the callback was set.
-        Interlocked.Exchange(ref _onCapacity, onCapacity);
+        _waiters.Add(onCapacity);
         return !IsOpen || _queue.CheckCapacityOrRegister();
     }
 
@@ -372,7 +372,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
             WakeWriter();
     }
 
-    private void SignalCapacity() => Interlocked.Exchange(ref _onCapacity, null)?.Invoke();
+    private void SignalCapacity() => _waiters.WakeAll();
 
     /// <summary>Responds to a keep-alive probe. Returns whether the frame was a probe or a response to one.</summary>
     private bool HandleKeepAlive(EncodedFrame frame)

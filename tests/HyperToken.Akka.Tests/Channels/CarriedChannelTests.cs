@@ -1,4 +1,4 @@
-using HyperToken.Overlay.Supernode;
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Peers;
 using HyperToken.Tests.Roles;
 
@@ -10,9 +10,8 @@ public sealed class CarriedChannelTests() : RoleTestKit("hypertoken.channels.max
     [Fact]
     public async Task Leaves_should_play_and_ask_each_other_and_go_on_when_a_carrier_stops()
     {
-        var peers = await StartSettledAsync(8, supernodes: 3);
-        var leaves = await OfRoleAsync(peers, PeerRole.Leaf);
-        var table = await leaves[..2].JoinAllAsync("poker");
+        var (supernodes, leaves) = await StartAsync();
+        var table = await leaves.JoinAllAsync("poker");
         table[0].Answer<string, string>("state", (_, _) => "the state");
         using var subscription = table[1].Subscribe<int>("move", TestActor);
 
@@ -21,23 +20,49 @@ public sealed class CarriedChannelTests() : RoleTestKit("hypertoken.channels.max
         Assert.Equal("the state", await table[1].AskAsync<string>("state", "", WaitTimeout));
 
         var carrier = (await RolesAsync([leaves[1]]))[0].Primary!.Id;
-        await peers.Single(peer => peer.Id == carrier).DisposeAsync();
+        await supernodes.Single(peer => peer.Id == carrier).DisposeAsync();
         await table[0].BroadcastAsync("move", 2);
         Assert.Equal(2, (await ExpectMsgAsync<Received<int>>(WaitTimeout)).Message);
     }
 
     [Fact]
+    public async Task A_carrier_that_drops_a_leafs_message_should_not_keep_it_from_the_other_members()
+    {
+        var (supernodes, leaves) = await StartAsync();
+        var table = await leaves.JoinAllAsync("poker");
+        var carrier = (await RolesAsync([leaves[0]]))[0].Primary!.Id;
+        await supernodes.Single(peer => peer.Id == carrier).JoinChannelAsync("poker", (_, _) => new(MessageVerdict.Drop));
+        var other = supernodes.First(peer => peer.Id != carrier);
+        var member = await other.JoinChannelAsync("poker");
+
+        await table[0].BroadcastAsync("move", 1);
+
+        Assert.Equal(1, await member.NextAsync<int>("move"));
+    }
+
+    [Fact]
     public async Task A_join_should_be_refused_when_all_supernodes_carry_enough_for_the_leaf()
     {
-        var leaf = (await OfRoleAsync(await StartSettledAsync(6, supernodes: 3), PeerRole.Leaf))[0];
+        var (_, leaves) = await StartAsync();
 
-        // Each of its three supernodes takes two. A change of supernodes makes room for two more.
-        var refusal = await Assert.ThrowsAsync<PeerBusyException>(async () =>
-        {
-            for (var number = 0; number < 20; number++)
-                await leaf.JoinChannelAsync($"table {number}");
-        });
+        // Each of its three supernodes takes two.
+        await Task.WhenAll(Enumerable.Range(0, 6).Select(number => leaves[0].JoinChannelAsync($"table {number}")));
+        var refusal = await Assert.ThrowsAsync<PeerBusyException>(() => leaves[0].JoinChannelAsync("one more"));
 
         Assert.Contains("max-carried-per-leaf", refusal.Message, StringComparison.Ordinal);
+    }
+
+    private async Task<(HyperTokenPeer[] Supernodes, HyperTokenPeer[] Leaves)> StartAsync()
+    {
+        var peers = new HyperTokenPeer[5];
+        for (var i = 0; i < peers.Length; i++)
+        {
+            var role = i < 3 ? "permanent = on" : "min-uptime = 1 h";
+            peers[i] = await StartPeerAsync(i, settings: SystemSettingsWith($"hypertoken.supernode.{role}"));
+            await peers[i].JoinAsync(i == 0 ? [] : [peers[0].Contact]);
+        }
+
+        await AwaitSettledAsync(peers, supernodes: 3);
+        return (peers[..3], peers[3..]);
     }
 }

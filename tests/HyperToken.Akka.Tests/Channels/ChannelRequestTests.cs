@@ -23,18 +23,19 @@ public sealed class ChannelRequestTests : LiveTestKit
     }
 
     [Fact]
-    public async Task The_next_member_should_be_asked_if_one_is_silent_fails_or_has_no_handler()
+    public async Task The_next_member_should_be_asked_if_one_is_silent_fails_or_has_no_readable_answer()
     {
-        var table = await (await StartNetworkAsync(5)).JoinAllAsync("poker");
+        var table = await (await StartNetworkAsync(6)).JoinAllAsync("poker");
         table[1].Answer<string, string>("state", async (_, _, stop) => await new TaskCompletionSource<string>().Task.WaitAsync(stop));
         table[2].Answer<string, string>("state", (_, _) => throw new RequestException("It has only just joined."));
-        table[3].Answer<string, string>("state", (_, _) => "the state");
-        await AwaitAssertAsync(async () => Assert.Equal(4, (await table[0].GetMembersAsync()).Count), WaitTimeout);
+        table[3].Answer<string, string>("state", (_, _) => "no number");
+        table[4].Answer<string, int>("state", (_, _) => 42);
+        await AwaitAssertAsync(async () => Assert.Equal(5, (await table[0].GetMembersAsync()).Count), WaitTimeout);
 
         // The order of the members is random.
-        var answers = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => table[0].AskAsync<string>("state", "", WaitTimeout)));
+        var answers = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => table[0].AskAsync<int>("state", "", WaitTimeout)));
 
-        Assert.All(answers, answer => Assert.Equal("the state", answer));
+        Assert.All(answers, answer => Assert.Equal(42, answer));
     }
 
     [Fact]

@@ -70,6 +70,26 @@ public sealed class ChannelTests : FaultTestKit
     }
 
     [Fact]
+    public async Task Channels_that_fill_one_link_together_should_all_go_on()
+    {
+        const int Count = 300;
+        var settings = SystemSettingsWith("hypertoken.link.queue = 256 KiB");
+        HyperTokenPeer[] peers = [await StartPeerAsync(0, settings: settings), await StartPeerAsync(1, settings: settings)];
+        await peers[0].JoinAsync();
+        await peers[1].JoinAsync(peers[0].Contact);
+        var tables = await Task.WhenAll(Enumerable.Range(0, 4).Select(number => peers.JoinAllAsync($"table {number}")));
+        var read = Task.WhenAll(tables.Select(table => table[1].TakeAsync<byte[]>("picture", Count)));
+
+        await Task.WhenAll(tables.Select(async table =>
+        {
+            for (var i = 0; i < Count; i++)
+                await table[0].BroadcastAsync("picture", new byte[20_000]);
+        }));
+
+        Assert.All(await read, pictures => Assert.Equal(Count, pictures.Length));
+    }
+
+    [Fact]
     public async Task A_leave_should_end_the_readers_refuse_further_calls_and_allow_a_new_join()
     {
         var peers = await StartNetworkAsync(2);

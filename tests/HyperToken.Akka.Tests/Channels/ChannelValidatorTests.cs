@@ -64,7 +64,7 @@ public sealed class ChannelValidatorTests() : LiveTestKit("hypertoken.broadcast.
         var asked = await Assert.ThrowsAsync<RequestException>(() => other.AskAsync<string>(peers[0].Id, "state", ""));
 
         Assert.Equal("It is no move.", own.Reason);
-        Assert.Contains("validator", asked.Message, StringComparison.Ordinal);
+        Assert.Equal(RequestFailure.Rejected, asked.Failure);
     }
 
     [Fact]

@@ -6,8 +6,10 @@ using HyperToken.Runtime;
 namespace HyperToken.Actors;
 
 /// <summary>Joins channels. Any thread may call it.</summary>
-internal sealed class PeerChannels(PeerBlueprint blueprint, PeerRequester requester, PeerSender sender)
+internal sealed class PeerChannels(ChannelSetup setup, PeerRequester requester, PeerSender sender)
 {
+    private readonly UnreadPool _unread = new();
+
     /// <summary>Joins a channel for the application.</summary>
     /// <exception cref="ArgumentException">No channel can have the name.</exception>
     /// <exception cref="InvalidOperationException">The application has joined the channel already.</exception>
@@ -15,13 +17,13 @@ internal sealed class PeerChannels(PeerBlueprint blueprint, PeerRequester reques
     public Task<ChannelSeat> JoinAsync(
         string name, Func<EnvelopeBody, CancellationToken, ValueTask<MessageVerdict>>? validator, CancellationToken stop)
     {
-        var timeout = blueprint.Settings.Peer.Broadcast.Validation.Timeout;
+        var timeout = setup.Settings.Peer.Broadcast.Validation.Timeout;
         var seat = new ChannelSeat(Require(name), SeatKind.Application, requester, Refusal)
         {
-            Subscribers = new Subscribers(blueprint.Subscribers) { Unread = new UnreadMessages() },
+            Subscribers = new Subscribers(setup.Subscribers) { Unread = new UnreadMessages(_unread) },
             Validator = validator is null
                 ? null
-                : new(validator, timeout, blueprint.Runtime.LimitLog, message => $"a message of {message.Origin.ShortId} in a channel"),
+                : new(validator, timeout, setup.Runtime.LimitLog, message => $"a message of {message.Origin.ShortId} in a channel"),
         };
         return JoinAsync(seat, stop);
     }
@@ -38,7 +40,7 @@ internal sealed class PeerChannels(PeerBlueprint blueprint, PeerRequester reques
 
     private Task<ChannelSeat> JoinAsync(string name, SeatKind kind, IRecipient? recipient, CancellationToken stop)
     {
-        var seat = new ChannelSeat(Require(name), kind, requester, Refusal) { Subscribers = new(blueprint.Subscribers) };
+        var seat = new ChannelSeat(Require(name), kind, requester, Refusal) { Subscribers = new(setup.Subscribers) };
         if (recipient is not null)
             seat.Subscribers.Add(recipient);
 
@@ -75,5 +77,5 @@ internal sealed class PeerChannels(PeerBlueprint blueprint, PeerRequester reques
         }
     }
 
-    private Exception? Refusal() => sender.RefusalIfExpelled() ?? blueprint.Publications.RefusalIfStopping();
+    private Exception? Refusal() => sender.RefusalIfExpelled() ?? setup.Publications.RefusalIfStopping();
 }

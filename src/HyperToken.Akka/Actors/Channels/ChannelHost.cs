@@ -17,7 +17,7 @@ namespace HyperToken.Actors;
 /// </summary>
 internal sealed class ChannelHost : IPeerProtocol
 {
-    private readonly PeerBlueprint _blueprint;
+    private readonly ChannelSetup _setup;
     private readonly Action<ChannelHost> _onChanged;
     private readonly PeerProtocols _protocols = new();
     private volatile OwnValidation? _ownValidation;
@@ -26,16 +26,16 @@ internal sealed class ChannelHost : IPeerProtocol
     private PeerPort _peer = null!;
 
     /// <param name="seat">The first seat.</param>
-    /// <param name="blueprint">The peer.</param>
+    /// <param name="setup">The peer.</param>
     /// <param name="onChanged">Asks for <see cref="EndTurn"/>.</param>
-    public ChannelHost(ChannelSeat seat, PeerBlueprint blueprint, Action<ChannelHost> onChanged)
+    public ChannelHost(ChannelSeat seat, ChannelSetup setup, Action<ChannelHost> onChanged)
     {
-        _blueprint = blueprint;
+        _setup = setup;
         _onChanged = onChanged;
         _protocols.Attach(this);
         Id = seat.Id;
         Name = seat.Name;
-        Queue = new PublishQueue(blueprint.Settings.Publish) { WakeUp = new ChannelProtocol.WakeUp(this) };
+        Queue = new PublishQueue(setup.Settings.Publish) { WakeUp = new ChannelProtocol.WakeUp(this) };
     }
 
     public ChannelId Id { get; }
@@ -85,9 +85,9 @@ internal sealed class ChannelHost : IPeerProtocol
         seat.Host = this;
         if (seat.Validator is { } validator)
         {
-            var maxWaiting = _blueprint.Settings.Peer.Broadcast.Validation.MaxWaiting;
-            _ownValidation = new OwnValidation(_blueprint.Self.Id, validator, maxWaiting, Queue);
-            _validator = new ValidatorLoop(validator, maxWaiting, _blueprint.Clock, seat.Left) { WakeUp = Queue.WakeUp };
+            var maxWaiting = _setup.Settings.Peer.Broadcast.Validation.MaxWaiting;
+            _ownValidation = new OwnValidation(_setup.Self.Id, validator, maxWaiting, Queue);
+            _validator = new ValidatorLoop(validator, maxWaiting, _setup.Clock, seat.Left) { WakeUp = Queue.WakeUp };
         }
 
         OnPeerStarted(peer);
@@ -115,7 +115,11 @@ internal sealed class ChannelHost : IPeerProtocol
         _peer.Channels.Run(Scope!, _peer.BeginTurn(), Scope!.Leave);
     }
 
-    public void SendAtOnce() => Publisher?.SendAtOnce(_blueprint.Clock.Now);
+    public void SendAtOnce()
+    {
+        StartPublisherIfNeeded();
+        Publisher?.SendAtOnce(_setup.Clock.Now);
+    }
 
     /// <summary>Ends the stream, and fails the calls that wait for the peer's actor.</summary>
     public void Stop(Exception cause)
@@ -129,9 +133,7 @@ internal sealed class ChannelHost : IPeerProtocol
     public void OnWakeUp()
     {
         TakeVerdicts();
-        if (Publisher is null && Queue.Count > 0)
-            StartPublisher();
-
+        StartPublisherIfNeeded();
         _onChanged(this);
     }
 
@@ -195,10 +197,13 @@ internal sealed class ChannelHost : IPeerProtocol
 
     /// <summary>The outbox does not tell the number of an acknowledged broadcast.</summary>
     private EnvelopeBody Unnumbered(Publication publication) =>
-        new(_blueprint.Self.Id, Incarnation: 0, Sequence: 0, _blueprint.Clock.Now.Micros, publication.Type, publication.Payload);
+        new(_setup.Self.Id, Incarnation: 0, Sequence: 0, _setup.Clock.Now.Micros, publication.Type, publication.Payload);
 
-    private void StartPublisher()
+    private void StartPublisherIfNeeded()
     {
+        if (Publisher is not null || Queue.Count == 0)
+            return;
+
         var scope = Scope!;
         Publisher = new Publisher(_peer.Publishing, Queue, scope.Broadcasts, _ => scope.BeginTurn(_peer.BeginTurn()), _protocols, this);
         scope.OnTurnEnded = () => _onChanged(this);
@@ -206,10 +211,10 @@ internal sealed class ChannelHost : IPeerProtocol
 
     private void OnSeatsChanged()
     {
-        var setup = _peer.Publishing;
+        var publishing = _peer.Publishing;
         _validation = new ValidationHost(
-            $"{setup.PeerName} in the channel '{Name.ReplaceLineEndings(" ")}'", _blueprint.Settings.Peer.Broadcast.Validation, _validator,
-            _protocols, _peer.Actor, _blueprint.Runtime.LimitLog, setup.Log);
+            $"{publishing.PeerName} in the channel '{Name.ReplaceLineEndings(" ")}'", _setup.Settings.Peer.Broadcast.Validation, _validator,
+            _protocols, _peer.Actor, _setup.Runtime.LimitLog, publishing.Log);
         Scope!.IsListed = Seats.Exists(seat => seat.IsApplication);
         Scope.UseValidator(_validator is not null);
     }

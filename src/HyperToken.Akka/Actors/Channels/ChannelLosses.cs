@@ -5,7 +5,7 @@ using HyperToken.Peers;
 namespace HyperToken.Actors;
 
 /// <summary>Logs the losses in a peer's channels, and turns them into events for their readers.</summary>
-internal sealed class ChannelLosses(PeerBlueprint blueprint)
+internal sealed class ChannelLosses(ChannelSetup setup)
 {
     /// <summary>Returns null if the signal reports no loss.</summary>
     public IPeerEvent? EventOf(PeerSignal signal, ChannelHost channel)
@@ -17,9 +17,9 @@ internal sealed class ChannelLosses(PeerBlueprint blueprint)
                 return new MessagesMissed(lost.Origin, lost.First, lost.Last, lost.Count);
 
             // A peer without a signed contact knows only the peers of its process, which have slept with it.
-            case AbsenceNoticed absence when absence.IsWitnessed || blueprint.Self.IsSigned:
+            case AbsenceNoticed absence when absence.IsWitnessed || setup.Self.IsSigned:
                 Warn("may have missed broadcasts", channel);
-                var origin = blueprint.Clock.TimeOrigin;
+                var origin = setup.Clock.TimeOrigin;
                 return new MessagesPossiblyMissed((absence.Since ?? channel.Scope!.BeganAt).ToDate(origin), absence.Until.ToDate(origin));
             default:
                 return null;
@@ -27,8 +27,8 @@ internal sealed class ChannelLosses(PeerBlueprint blueprint)
     }
 
     private void Warn(string loss, ChannelHost channel) =>
-        blueprint.Runtime.LimitLog.WarnOf(
+        setup.Runtime.LimitLog.WarnOf(
             nameof(ChannelLosses),
-            $"Peer {blueprint.Self.Id.ShortId} was too slow, asleep or cut off, and {loss} in the channel "
+            $"Peer {setup.Self.Id.ShortId} was too slow, asleep or cut off, and {loss} in the channel "
             + $"'{channel.Name.ReplaceLineEndings(" ")}'. Ask another member for the state.");
 }

@@ -13,11 +13,11 @@ using HyperToken.Runtime;
 namespace HyperToken.Actors;
 
 /// <summary>Connects this peer's channels with the core's <see cref="ChannelExchange"/>, inside the peer's actor.</summary>
-internal sealed class ChannelProtocol(PeerBlueprint blueprint) : IPeerProtocol
+internal sealed class ChannelProtocol(ChannelSetup setup) : IPeerProtocol
 {
     private readonly Dictionary<ChannelId, ChannelHost> _hosts = [];
-    private readonly Dictionary<ChannelId, (string Name, IActorRef Caller)> _leaving = [];
-    private readonly ChannelLosses _losses = new(blueprint);
+    private readonly Dictionary<ChannelId, (ChannelHost Host, IActorRef Caller)> _leaving = [];
+    private readonly ChannelLosses _losses = new(setup);
 
     // A peer may have thousands of channels, so each turn ends only for those that it has concerned.
     private readonly HashSet<ChannelHost> _changed = [];
@@ -28,6 +28,8 @@ internal sealed class ChannelProtocol(PeerBlueprint blueprint) : IPeerProtocol
     private int _applicationSeats;
     private int _relaySeats;
     private bool _hasLeft;
+
+    public ChannelSetup Setup => setup;
 
     /// <summary>The time at which a pack that waits for more messages is due.</summary>
     public Instant NextDeadline => Instant.EarliestOf(_lingering, static host => host.Publisher?.NextDeadline ?? Instant.Never);
@@ -109,7 +111,7 @@ internal sealed class ChannelProtocol(PeerBlueprint blueprint) : IPeerProtocol
     /// <inheritdoc cref="Publisher.SendAtOnce"/>
     public void SendAtOnce()
     {
-        foreach (var host in _hosts.Values.Where(host => host.Publisher is not null))
+        foreach (var host in _hosts.Values.Where(host => host.Publisher is not null || host.Queue.Count > 0))
         {
             host.SendAtOnce();
             OnChanged(host);
@@ -131,8 +133,8 @@ internal sealed class ChannelProtocol(PeerBlueprint blueprint) : IPeerProtocol
     {
         foreach (var host in _hosts.Values)
             host.Stop(cause);
-        foreach (var channel in _leaving.Keys.ToArray())
-            OnLeft(channel, unconfirmed: 0);
+        foreach (var (host, _) in _leaving.Values.ToArray())
+            OnLeft(host.Id, ChannelMembership.UnconfirmedIn(host.Scope!.Broadcasts.Outbox));
     }
 
     public void OnPeerStopped(string reason)
@@ -163,7 +165,7 @@ internal sealed class ChannelProtocol(PeerBlueprint blueprint) : IPeerProtocol
 
         // The new seat goes on sending the messages that an earlier one waits for.
         OnLeft(seat.Id, unconfirmed: 0);
-        host ??= new ChannelHost(seat, blueprint, OnChanged);
+        host ??= new ChannelHost(seat, setup, OnChanged);
         _hosts[seat.Id] = host;
         CountSeat(seat, 1);
         host.Add(seat, _peer);
@@ -171,7 +173,7 @@ internal sealed class ChannelProtocol(PeerBlueprint blueprint) : IPeerProtocol
 
     private Exception? RefusalOf(ChannelSeat seat, ChannelHost? host)
     {
-        var limits = blueprint.Settings.Peer.Channels;
+        var limits = setup.Settings.Peer.Channels;
         if (_hasLeft)
             return new PeerUnavailableException("The peer has left its network.");
         if (seat.Kind != SeatKind.Operator && host?.Seats.Exists(other => other.Kind == seat.Kind) == true)
@@ -198,7 +200,7 @@ internal sealed class ChannelProtocol(PeerBlueprint blueprint) : IPeerProtocol
         if (host?.Seats.Contains(seat) != true || RemoveSeat(host, seat))
             caller.Tell(PeerRequests.Done.Instance);
         else
-            _leaving[seat.Id] = (seat.Name, caller);
+            _leaving[seat.Id] = (host, caller);
     }
 
     /// <summary>Returns whether the peer stays in the channel for another seat.</summary>
@@ -227,7 +229,7 @@ internal sealed class ChannelProtocol(PeerBlueprint blueprint) : IPeerProtocol
         {
             _peer.Publishing.Log.Warning(
                 "Peer {0} has left the channel '{1}' although {2} of its messages were not acknowledged. They may be lost",
-                _peer.Publishing.PeerName, leaving.Name.ReplaceLineEndings(" "), unconfirmed);
+                _peer.Publishing.PeerName, leaving.Host.Name.ReplaceLineEndings(" "), unconfirmed);
         }
 
         leaving.Caller.Tell(PeerRequests.Done.Instance);
@@ -281,7 +283,7 @@ internal sealed class ChannelProtocol(PeerBlueprint blueprint) : IPeerProtocol
 
     private void Observe(ChannelDelivery delivery)
     {
-        blueprint.Observer?.Delivered(delivery.Body, delivery.Hops);
+        setup.Observer?.Delivered(delivery.Body, delivery.Hops);
         if (BroadcastTraces.IsEnabled)
             BroadcastTraces.RecordReceive(delivery.Body, delivery.Hops, _peer.Publishing.PeerName);
     }
@@ -297,7 +299,7 @@ internal sealed class ChannelProtocol(PeerBlueprint blueprint) : IPeerProtocol
             if (seat.Joined.TrySetException(new PeerBusyException(reason)))
                 RemoveSeat(host, seat);
             else
-                blueprint.Runtime.LimitLog.WarnOf(nameof(ChannelRefused), reason);
+                setup.Runtime.LimitLog.WarnOf(nameof(ChannelRefused), reason);
         }
     }
 

@@ -191,7 +191,9 @@ internal sealed class Publisher(
             _admission.FanOut = _outbox.LastRecipientCount;
         }
 
-        _source.Push(areLight: _outbox.LightAllowance > 0);
+        // Channels share their links with each other and with the whole network, and a busy one must not hold up the quiet ones.
+        var isQuiet = setup.Features.ChannelsIfStarted is not null && _source.TryCountAsQuiet(now);
+        _source.Push(areLight: isQuiet || _outbox.LightAllowance > 0);
         if (mustReachLinks)
             SendAtOnce(now);
 

@@ -13,6 +13,7 @@ internal sealed record PublisherSetup(
     string PeerName,
     IActorRef Actor,
     IPeerOutput Output,
+    PeerFeatures Features,
     LinkBook Links,
     HyperTokenSettings Settings,
     PeerClock Clock,

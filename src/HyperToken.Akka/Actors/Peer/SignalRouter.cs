@@ -5,6 +5,7 @@ using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Peer.Channels;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Supernode;
 using HyperToken.Overlay.Wire;
@@ -34,8 +35,9 @@ internal sealed class SignalRouter(
     public void Add(PeerSignal signal)
     {
         // Do not queue a part of a large message: it must precede the message that it completes, which is delivered at once.
-        if (signal is PartReceived part)
-            requestHandler.Handle(part);
+        // Nor a channel's message: a crash would lose it, although the peer remembers it as received.
+        if (signal is PartReceived or ChannelDelivery)
+            requestHandler.Handle(signal);
         else
             _signals.Enqueue(signal);
     }

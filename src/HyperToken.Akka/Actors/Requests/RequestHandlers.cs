@@ -43,6 +43,10 @@ internal sealed class RequestHandlers(LimitLog limitLog, CancellationToken peerS
         {
             return Failure(refusal.Message);
         }
+        catch (RequestRejectedException)
+        {
+            return (RequestPart.Rejected, default);
+        }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
             return (RequestPart.TimedOut, default);

@@ -69,7 +69,11 @@ internal sealed class MessageReader : IRecipient, IDisposable
 
     void IRecipient.Flush() => _backlog.Flush();
 
-    void IRecipient.End() => _backlog.End();
+    void IRecipient.End()
+    {
+        _peerStopped.Unregister();
+        _backlog.End();
+    }
 
     /// <summary>Asks the peer's actor to fill a reader from now on.</summary>
     internal sealed record Opened(MessageReader Reader) : IDeadLetterSuppression, INoSerializationVerificationNeeded;

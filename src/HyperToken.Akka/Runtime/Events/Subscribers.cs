@@ -40,8 +40,8 @@ internal sealed class Subscribers(Subscribers? peer = null)
 
     public void Add(IRecipient recipient)
     {
-        if (recipient is MessageReader reader)
-            Unread?.HandTo(reader, reader.Type);
+        if (recipient is MessageReader reader && Unread is not null)
+            CountDropped(Unread.HandTo(reader, reader.Type));
 
         if (_hasEnded)
             recipient.End();
@@ -78,6 +78,7 @@ internal sealed class Subscribers(Subscribers? peer = null)
     /// <summary>Sends an event to all subscribers, after the messages that preceded it.</summary>
     public void Tell(IPeerEvent peerEvent)
     {
+        Unread?.Add(peerEvent);
         foreach (var subscriber in _all.Values)
             subscriber.Tell(peerEvent);
     }
@@ -86,6 +87,7 @@ internal sealed class Subscribers(Subscribers? peer = null)
     public void End()
     {
         _hasEnded = true;
+        Unread?.Clear();
         Flush();
         foreach (var subscriber in _all.Values)
             subscriber.End();

@@ -7,18 +7,23 @@ namespace HyperToken.Runtime;
 /// Keeps a channel's messages for the first reader of their type. Other members may broadcast as soon as they see this one, which is
 /// before its join completes, and so before it can open a reader.
 /// </summary>
-internal sealed class UnreadMessages
+internal sealed class UnreadMessages(UnreadPool pool)
 {
-    /// <summary>Some types are never read, and a peer may be in a thousand channels. One message may be larger.</summary>
+    /// <summary>Some types are never read. One message may be larger.</summary>
     private const int MaxBytes = 1 << 20;
+
+    /// <summary>Senders can invent any number of types. The drops of further ones are reported to every other first reader.</summary>
+    private const int MaxCountedTypes = 64;
+
+    private const int MaxLosses = 16;
 
     private readonly HashSet<string> _readTypes = [];
     private readonly LinkedList<(EnvelopeBody Body, int Hops)> _messages = [];
+    private readonly Dictionary<string, int> _dropped = [];
+    private readonly Queue<IPeerEvent> _losses = [];
+    private int _droppedOfOtherTypes;
 
-    // By a hash of the type, because senders can invent any number of those.
-    private readonly long[] _dropped = new long[64];
-
-    private long _bytes;
+    public long Bytes { get; private set; }
 
     public void Add(EnvelopeBody body, int hops)
     {
@@ -26,22 +31,44 @@ internal sealed class UnreadMessages
             return;
 
         _messages.AddLast((body, hops));
-        _bytes += BacklogLimit.BytesOf(body);
-        while (_bytes > MaxBytes && _messages is { Count: > 1, First: { } oldest })
-        {
-            _dropped[SlotOf(oldest.Value.Body.Type)]++;
-            Remove(oldest);
-        }
+        Count(BacklogLimit.BytesOf(body));
+        while (Bytes > MaxBytes && _messages.Count > 1)
+            DropOldest();
+
+        pool.Trim();
     }
 
-    /// <summary>Gives the messages of a type to a reader, if it is the first.</summary>
-    public void HandTo(IRecipient reader, string type)
+    /// <summary>Keeps the latest reports of losses in the network, which may be of any type.</summary>
+    public void Add(IPeerEvent loss)
+    {
+        _losses.Enqueue(loss);
+        if (_losses.Count > MaxLosses)
+            _losses.Dequeue();
+    }
+
+    public void DropOldest()
+    {
+        var type = _messages.First!.Value.Body.Type;
+        if (_dropped.Count < MaxCountedTypes || _dropped.ContainsKey(type))
+            _dropped[type] = int.CreateSaturating(_dropped.GetValueOrDefault(type) + 1L);
+        else
+            _droppedOfOtherTypes = int.CreateSaturating(_droppedOfOtherTypes + 1L);
+
+        Remove(_messages.First);
+    }
+
+    /// <summary>Gives the messages of a type to a reader, if it is the first. Returns the number of those that were dropped.</summary>
+    public int HandTo(IRecipient reader, string type)
     {
         if (!_readTypes.Add(type))
-            return;
+            return 0;
 
-        if (_dropped[SlotOf(type)] is > 0 and var count)
-            reader.Tell(new MessagesMissed(Origin: null, First: 0, Last: 0, count) { IsSubscriberTooSlow = true });
+        foreach (var loss in _losses)
+            reader.Tell(loss);
+
+        var dropped = _dropped.GetValueOrDefault(type, _droppedOfOtherTypes);
+        if (dropped > 0)
+            reader.Tell(new MessagesMissed(Origin: null, First: 0, Last: 0, dropped) { IsSubscriberTooSlow = true });
 
         for (var node = _messages.First; node is not null;)
         {
@@ -56,13 +83,24 @@ internal sealed class UnreadMessages
         }
 
         reader.Flush();
+        return dropped;
     }
 
-    private int SlotOf(string type) => (int)((uint)type.GetHashCode() % _dropped.Length);
+    public void Clear()
+    {
+        _messages.Clear();
+        Count(-Bytes);
+    }
 
     private void Remove(LinkedListNode<(EnvelopeBody Body, int Hops)> node)
     {
-        _bytes -= BacklogLimit.BytesOf(node.Value.Body);
         _messages.Remove(node);
+        Count(-BacklogLimit.BytesOf(node.Value.Body));
+    }
+
+    private void Count(long bytes)
+    {
+        Bytes += bytes;
+        pool.OnChanged(this, bytes);
     }
 }

@@ -215,8 +215,8 @@ internal sealed class LinkQueue
     {
         lock (_lock)
         {
-            _isPublisherWaiting = _frames.IsAtHighWatermark;
-            return !_isPublisherWaiting;
+            _isPublisherWaiting |= _frames.IsAtHighWatermark;
+            return !_frames.IsAtHighWatermark;
         }
     }
 

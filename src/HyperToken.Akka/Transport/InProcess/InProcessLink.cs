@@ -14,6 +14,7 @@ namespace HyperToken.Transport;
 /// </summary>
 internal sealed class InProcessLink : ILink
 {
+    private readonly CapacityWaiters _waiters = new();
     private readonly InProcessEndpoint _near;
     private readonly InProcessEndpoint _remote;
     private readonly SendQueueLimits _limits;
@@ -25,7 +26,6 @@ internal sealed class InProcessLink : ILink
     private long _bytesIn;
     private long _bytesOut;
     private long _dropped;
-    private Action? _onCapacity;
     private volatile bool _isFaulty;
 
     private InProcessLink(InProcessEndpoint near, InProcessEndpoint remote, LinkSettings limits, Connection connection)
@@ -114,7 +114,7 @@ internal sealed class InProcessLink : ILink
             return true;
 
         // Register the callback, then check again: the other side may have freed capacity before the callback was set.
-        Interlocked.Exchange(ref _onCapacity, onCapacity);
+        _waiters.Add(onCapacity);
         return _connection.IsClosed || !IsAtHighWatermark;
     }
 
@@ -168,9 +168,8 @@ internal sealed class InProcessLink : ILink
 
     private void SignalCapacity()
     {
-        if (Volatile.Read(ref _onCapacity) is not null
-            && (_connection.IsClosed || SendQueuePolicy.IsAtLowWatermark(QueuedFrames, QueuedBytes, _limits)))
-            Interlocked.Exchange(ref _onCapacity, null)?.Invoke();
+        if (_waiters.HasAny && (_connection.IsClosed || SendQueuePolicy.IsAtLowWatermark(QueuedFrames, QueuedBytes, _limits)))
+            _waiters.WakeAll();
     }
 
     /// <summary>The state that both sides share.</summary>
