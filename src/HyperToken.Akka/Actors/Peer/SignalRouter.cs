@@ -8,7 +8,6 @@ using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Peer.Channels;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Supernode;
-using HyperToken.Overlay.Wire;
 using HyperToken.Peers;
 using HyperToken.Runtime;
 using HyperToken.Transport;
