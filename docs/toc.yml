@@ -8,6 +8,7 @@
   items:
     - href: tutorials/akka-service.md
     - href: tutorials/web-page.md
+    - href: tutorials/card-game.md
     - href: tutorials/operator.md
     - href: tutorials/researcher.md
 - name: Recipes

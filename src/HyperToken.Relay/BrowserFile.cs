@@ -40,7 +40,7 @@ internal sealed partial class BrowserFile
     }
 
     /// <summary>
-    /// All files. The build minifies <c>hypertoken.js</c> and the forwarding module; the signed module is shortened here.
+    /// All files. The build minifies <c>hypertoken.js</c> and the modules for forwarding and channels; the signed module is shortened here.
     /// </summary>
     public static IReadOnlyList<BrowserFile> All { get; } =
     [
@@ -50,6 +50,8 @@ internal sealed partial class BrowserFile
         new("/hypertoken-signed.d.ts", Types, Read("hypertoken-signed.d.ts")),
         new("/hypertoken-forwarding.js", Script, Read("hypertoken-forwarding.js")),
         new("/hypertoken-forwarding.d.ts", Types, Read("hypertoken-forwarding.d.ts")),
+        new("/hypertoken-channels.js", Script, Read("hypertoken-channels.js")),
+        new("/hypertoken-channels.d.ts", Types, Read("hypertoken-channels.d.ts")),
         new("/demo", "text/html; charset=utf-8", Read("demo.html")),
         new("/demo.js", Script, Read("demo.js")),
         new("/demo-qr.js", Script, Read("demo-qr.js")),

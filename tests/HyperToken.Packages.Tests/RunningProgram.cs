@@ -31,9 +31,11 @@ internal sealed class RunningProgram : IDisposable
         return LineWith(text)!;
     }
 
+    public void Kill() => _process.Kill();
+
     public void Dispose()
     {
-        _process.Kill();
+        Kill();
         _process.WaitForExit();
         _process.Dispose();
     }

@@ -33,6 +33,8 @@ public sealed class BrowserFileTests : IAsyncLifetime
     [InlineData("/hypertoken-signed.d.ts", "application/typescript", "class HyperToken")]
     [InlineData("/hypertoken-forwarding.js", "text/javascript", "class ForwardingSocket")]
     [InlineData("/hypertoken-forwarding.d.ts", "application/typescript", "const ForwardingSocket")]
+    [InlineData("/hypertoken-channels.js", "text/javascript", "function joinChannel")]
+    [InlineData("/hypertoken-channels.d.ts", "application/typescript", "function joinChannel")]
     [InlineData("/demo", "text/html", "<!doctype html>")]
     public async Task Pages_of_any_site_should_get_the_client_without_a_token(string path, string type, string part)
     {

@@ -41,9 +41,11 @@ test('a page loads less than 20 KiB, and the package works in Node.js', async ()
 
 test('the package can be imported', () => {
     const program =
-        'for (const name of ["", "/signed", "/forwarding"]) console.log(Object.keys(await import(`hypertoken-client${name}`)).join())';
+        'for (const name of ["", "/signed", "/forwarding", "/channels"])'
+        + ' console.log(Object.keys(await import(`hypertoken-client${name}`)).join())';
     const printed = execFileSync('node', ['--input-type=module', '-e', program], { cwd: folder });
-    assert.equal(printed.toString().trim(), 'HyperToken\nHyperToken,authorOf,createKey,keyOf,loadKey\nForwardingSocket,ReceivingSocket');
+    assert.deepEqual(printed.toString().trim().split('\n'),
+        ['HyperToken', 'HyperToken,authorOf,createKey,keyOf,loadKey', 'ForwardingSocket,ReceivingSocket', 'joinChannel']);
 });
 
 test('the package does not install React, and its hook takes that of the application', () => {
@@ -60,6 +62,7 @@ const compilers =
 for (const [compiler, module, resolution] of compilers) test(`the types fit how the client is used: ${compiler}, ${resolution}`, () => {
     writeFileSync(join(folder, 'page.ts'), `
         import { HyperToken, type Message } from "hypertoken-client";
+        import { joinChannel } from "hypertoken-client/channels";
         import { ForwardingSocket } from "hypertoken-client/forwarding";
         import { useRoom } from "hypertoken-client/react";
         import { createKey, HyperToken as Signed, loadKey, type SignedMessage } from "hypertoken-client/signed";
@@ -92,6 +95,14 @@ for (const [compiler, module, resolution] of compilers) test(`the types fit how 
         game.addEventListener("message", ({ detail }) => detail.type === "chat" && detail.payload.toUpperCase());
         game.broadcast("move", [1, 2], { newestOnly: true });
         game.state.round = 1;
+
+        const table = await joinChannel<{ card: number }>(game, "table 7");
+        table.addEventListener("message", ({ detail }) => console.log(detail.payload.toFixed(), detail.bytes?.length));
+        table.addEventListener("missed", async () => console.log((await table.request<number[]>("cards", "all")).length));
+        await table.broadcast("card", 7);
+        await (await joinChannel(claiming, "table 8")).leave();
+        // @ts-expect-error
+        table.broadcast("card", "ace");
 
         const room = useRoom<{ chat: string; move: [number, number] }, { name: string }, { round: number }>("wss://relay.example", {
             room: "GAME-2345",

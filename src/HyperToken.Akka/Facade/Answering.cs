@@ -62,7 +62,7 @@ internal sealed class Answering(HyperTokenPeer peer, ChannelSeat? channel)
     {
         try
         {
-            return new Received<TRequest>(_payloads.Read<TRequest>(request.Payload), request);
+            return new Received<TRequest>(_payloads.Read<TRequest>(request.Payload, request.ClientId is not null), request);
         }
         catch (SerializationException unreadable)
         {

@@ -13,14 +13,20 @@ internal static class MemberAsking
     private static readonly TimeSpan FirstWait = TimeSpan.FromSeconds(2);
 
     public static async Task<TAnswer> AskAsync<TAnswer>(
-        HyperTokenPeer peer, ChannelSeat seat, string type, ReadOnlyMemory<byte> payload, TimeSpan? timeout, CancellationToken stop)
+        HyperTokenPeer peer, ChannelSeat seat, string type, ReadOnlyMemory<byte> payload, TimeSpan? timeout, CancellationToken stop,
+        string? clientId = null)
     {
         var limit = PeerAsking.TimeoutOf(peer, timeout);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
         ended.CancelAfter(limit);
+
+        // To a relay's page, the application of the relay's own peer is a member like any other, and the nearest.
+        var own = seat.IsApplication ? null : peer.Requests.Handlers.Find(type, seat.Id);
         try
         {
-            var members = await ListAsync(seat, ended.Token).ConfigureAwait(false);
+            var members = own is null
+                ? await ListAsync(seat, ended.Token).ConfigureAwait(false)
+                : new Queue<PeerId>([peer.Id, .. (await seat.ListMembersAsync(ended.Token).ConfigureAwait(false)).Members]);
             return await AskInTurnAsync(members, Ask, seat.Name, ended.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
@@ -33,7 +39,12 @@ internal static class MemberAsking
             await ended.CancelAsync().ConfigureAwait(false);
         }
 
-        Task<TAnswer> Ask(PeerId member) => PeerAsking.AskAsync<TAnswer>(peer, member, type, payload, limit, seat.Id, ended.Token);
+        async Task<TAnswer> Ask(PeerId member) =>
+            PeerAsking.ReadAnswer<TAnswer>(peer, await Send(member).ConfigureAwait(false), $"peer {member.ShortId}", type);
+
+        Task<ReadOnlyMemory<byte>> Send(PeerId member) => own is not null && member == peer.Id
+            ? OwnHandler.AskAsync(peer.Requests.Handlers, own, new(member, type, payload, limit) { Channel = seat.Id, ClientId = clientId })
+            : peer.Requests.AskAsync(member, type, payload, limit, ended.Token, seat.Id, clientId);
     }
 
     /// <summary>An empty list counts only if every participant has answered. Otherwise the next one may have a member.</summary>

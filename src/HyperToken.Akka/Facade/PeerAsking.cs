@@ -74,7 +74,7 @@ public static class PeerAsking
         return limit;
     }
 
-    private static TAnswer ReadAnswer<TAnswer>(HyperTokenPeer peer, ReadOnlyMemory<byte> answer, string author, string type)
+    internal static TAnswer ReadAnswer<TAnswer>(HyperTokenPeer peer, ReadOnlyMemory<byte> answer, string author, string type)
     {
         try
         {

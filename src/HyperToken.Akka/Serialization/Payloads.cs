@@ -36,8 +36,8 @@ internal sealed class Payloads(ActorSystem system) : IExtension
     {
         try
         {
-            var value = typeof(T) == typeof(ReadOnlyMemory<byte>) ? (object)payload
-                : typeof(T) == typeof(byte[]) ? payload.ToArray()
+            var value = typeof(T) == typeof(ReadOnlyMemory<byte>) ? (object)BytesOf(payload, isFromClient)
+                : typeof(T) == typeof(byte[]) ? BytesOf(payload, isFromClient).ToArray()
                 : isFromClient ? ReadFromClient(payload, typeof(T))
                 : typeof(T) == typeof(string) ? StrictUtf8.GetString(payload.Span)
                 : _json.Read(payload.Span, typeof(T));
@@ -49,6 +49,23 @@ internal sealed class Payloads(ActorSystem system) : IExtension
             throw new SerializationException($"The payload is no {typeof(T).Name}. {cause.Message}", cause);
         }
     }
+
+    /// <summary>Returns the bytes that a page has sent as its payload. Any other message stays whole.</summary>
+    private static ReadOnlyMemory<byte> BytesOf(ReadOnlyMemory<byte> message, bool isFromClient)
+    {
+        if (!isFromClient || !message.Span.EndsWith(",\"hasBytes\":true}"u8))
+            return message;
+
+        using var document = ParseFromClient(message);
+        var payload = document.RootElement.GetProperty("payload");
+        return payload.ValueKind == JsonValueKind.Object && payload.TryGetProperty("hypertoken:bytes", out var base64)
+            ? base64.GetBytesFromBase64()
+            : message;
+    }
+
+    /// <summary>A validator and a reader must not find different values, so a field that stands twice is refused.</summary>
+    private static JsonDocument ParseFromClient(ReadOnlyMemory<byte> message) =>
+        JsonDocument.Parse(message, new JsonDocumentOptions { AllowDuplicateProperties = false });
 
     private static byte[] WriteText(string text)
     {
@@ -62,10 +79,9 @@ internal sealed class Payloads(ActorSystem system) : IExtension
         }
     }
 
-    /// <summary>A validator and a reader must not find different values, so a field that stands twice is refused.</summary>
     private object? ReadFromClient(ReadOnlyMemory<byte> message, Type type)
     {
-        using var document = JsonDocument.Parse(message, new JsonDocumentOptions { AllowDuplicateProperties = false });
+        using var document = ParseFromClient(message);
         return _json.Read(JsonMarshal.GetRawUtf8Value(document.RootElement.GetProperty("payload")), type);
     }
 

@@ -22,7 +22,7 @@ internal sealed class JwtAccess(string? keyFile, JwtAuthority? authority, JwtReq
         var keys = keyFile is null ? [] : JwtKeyFile.Read(keyFile);
         Thumbprints = string.Join(' ', keys.Select(key => Convert.ToHexString(key.ComputeJwkThumbprint())));
         var authenticator = new JwtAuthenticator(keys, authority, required, claims);
-        return settings with { Authenticator = authenticator, Authorize = JwtClaims.Authorize };
+        return settings with { Authenticator = authenticator, Authorize = JwtClaims.Authorize, AuthorizeChannel = JwtClaims.Authorize };
     }
 
     /// <summary>Finds out whether the authority will admit nobody, or more than the operator expects.</summary>

@@ -1,6 +1,7 @@
 using System.Security.Claims;
 using System.Text.Json;
 using ADRaffy.ENSNormalize;
+using HyperToken.Relay.Channels;
 using HyperToken.Relay.Rooms;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
@@ -12,15 +13,28 @@ namespace HyperToken.Node.Relay;
 /// </summary>
 /// <param name="User">Names the user.</param>
 /// <param name="Rooms">Lists the rooms that the user may enter.</param>
-/// <param name="Publish">Lists the rooms in which the user may broadcast.</param>
+/// <param name="Publish">Lists the rooms and channels in which the user may broadcast.</param>
 /// <param name="Write">Lists the rooms in which the user may change the state.</param>
 internal sealed record JwtClaims(string User, string Rooms, string Publish, string Write)
 {
+    /// <summary>The claim that lists the channels which the user may join. <c>*</c> matches every channel.</summary>
+    private const string Channels = "channels";
+
+    /// <summary>The right that <see cref="Publish"/> grants in channels, whose names are not normalized.</summary>
+    private const string PublishInChannels = nameof(PublishInChannels);
+
     /// <summary>Decides on a user from <see cref="UserOf"/>.</summary>
     public static ValueTask<RoomAccess> Authorize(RoomAccessRequest request)
     {
         bool May(string right) => request.User.HasClaim(right, "*") || request.User.FindAll(right).Any(room => request.Is(room.Value));
         return new(new RoomAccess { MayEnter = May(nameof(Rooms)), MayPublish = May(nameof(Publish)), MayWrite = May(nameof(Write)) });
+    }
+
+    /// <inheritdoc cref="Authorize(RoomAccessRequest)"/>
+    public static ValueTask<ChannelAccess> Authorize(ChannelAccessRequest request)
+    {
+        bool May(string right) => request.User.HasClaim(right, "*") || request.User.HasClaim(right, request.Name);
+        return new(!May(nameof(Channels)) ? ChannelAccess.None : May(PublishInChannels) ? ChannelAccess.Full : ChannelAccess.Read);
     }
 
     /// <summary>Returns the user of a valid token. A missing list grants nothing.</summary>
@@ -34,6 +48,8 @@ internal sealed record JwtClaims(string User, string Rooms, string Publish, stri
             .. Grant(nameof(Rooms), Find(payload, Rooms) ?? []),
             .. Grant(nameof(Publish), Find(payload, Publish) ?? []),
             .. Grant(nameof(Write), Find(payload, Write) ?? []),
+            .. (Find(payload, Channels) ?? []).Select(name => new Claim(nameof(Channels), name)),
+            .. (Find(payload, Publish) ?? []).Select(name => new Claim(PublishInChannels, name)),
         ];
         return new ClaimsPrincipal(new ClaimsIdentity(claims, authenticationType: "JWT"));
     }

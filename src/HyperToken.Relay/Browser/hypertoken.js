@@ -1,7 +1,7 @@
 // HyperToken for web pages. hypertoken.d.ts describes each member, docs/reference/browser-protocol.md the protocol. Bundle.targets joins
 // this file and those in client/ into the one that relays serve, so no two of them may declare the same name.
 //
-// A Client has a Peer for each other client. A Link carries the messages for one peer, over a data Channel or through relays.
+// A Client has a Peer for each other client. A Link carries the messages for one peer, over a DataChannel or through relays.
 // The SendLog numbers the broadcasts, and each receiver's ReorderBuffer orders them. The Outbox is the RelayConnection's send queue.
 // The KeptRoom applies the relay's updates about the room. For the *members* on its list, these replace peer-to-peer updates.
 //
@@ -22,6 +22,7 @@ export class HyperToken extends EventTarget {
     this.#options = options;
     this.#client = new Client(address, options, emit);
     this.ready = this.#client.ready;
+    this[Symbol.for("hypertoken:extend")] = extension => this.#client.extend(extension);
   }
 
   get id() { return this.#client.id; }

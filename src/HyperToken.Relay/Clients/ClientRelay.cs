@@ -85,6 +85,7 @@ public sealed class ClientRelay : IAsyncDisposable
             RoomFolder = running.RoomFolder,
             ClientPath = running.ClientPath,
             Authorize = running.Authorize,
+            AuthorizeChannel = running.AuthorizeChannel,
             Validator = running.Validator,
             HasPublicLobby = running.HasPublicLobby,
             Authenticator = settings.Authenticator ?? running.Authenticator,

@@ -5,6 +5,7 @@ using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Relay.Access;
 using HyperToken.Relay.Admin;
+using HyperToken.Relay.Channels;
 using HyperToken.Relay.Overlay;
 using HyperToken.Relay.Rooms;
 
@@ -51,9 +52,17 @@ public sealed record ClientSettings
 
     /// <summary>
     /// Authorizes each client: for the lobby (outside rooms) when it connects, and for each room that it requests. Members then see each
-    /// other's user ids. If the callback throws or takes over 8 seconds, the client is refused. Null allows everything.
+    /// other's user ids. If the callback throws or takes over 8 seconds, the client is refused. Null allows everything. It closes all
+    /// channels to pages, unless <see cref="AuthorizeChannel"/> is set too.
     /// </summary>
     public Func<RoomAccessRequest, ValueTask<RoomAccess>>? Authorize { get; init; }
+
+    /// <summary>
+    /// Authorizes each page for each channel that it joins. If the callback throws or takes over 8 seconds, the page is refused. Null
+    /// allows all channels, or none if there is an <see cref="Authorize"/>. An open network may have it too: it then limits the use of this
+    /// relay, but any peer can still join any channel.
+    /// </summary>
+    public Func<ChannelAccessRequest, ValueTask<ChannelAccess>>? AuthorizeChannel { get; init; }
 
     /// <summary>
     /// Judges each broadcast of a client, and each write to a room's state, before anybody else gets it. Whatever it does not accept in
@@ -209,6 +218,7 @@ public sealed record ClientSettings
             Codec = reader.Choice("codec", MessageFormat.Json, MessageFormat.Binary),
             HasRooms = reader.Flag("rooms"),
             Rooms = ReadRooms(reader.Section("room"), budgets),
+            MaxChannelsPerClient = reader.Int("max-channels-per-client", 0, 10_000),
             MaxPresence = reader.Int("max-presence", 0, RelaySettings.AllClients),
             MaxLocalPresence = reader.Int("max-local-presence", 0, RelaySettings.AllClients),
             HeartbeatInterval = heartbeat,

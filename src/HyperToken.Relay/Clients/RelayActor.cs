@@ -8,6 +8,7 @@ using HyperToken.Listeners.Access;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Peers;
+using HyperToken.Relay.Channels;
 using HyperToken.Relay.Rooms;
 using HyperToken.Rooms.Clients;
 using HyperToken.Rooms.Relaying;
@@ -136,6 +137,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
             connection.Abort(CloseReason.Stopping);
         }
 
+        _output.Seats.LeaveAll();
         _relay.Drain.AreRemovalsUnsaved = _removals?.SaveAsync(_shared.Clock.Now).GetAwaiter().GetResult() is not null;
         _roomStore?.Close(_shared.Clock.Now);
         if (!_isRestarting)
@@ -198,6 +200,9 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
                 break;
             case RelayOutput.ClaimRequestDeferred deferred:
                 _relay.ClaimsDeferred(deferred.Number);
+                break;
+            case ChannelSeats.Reported reported:
+                _relay.HearChannel(reported.Report, _now, _output);
                 break;
             case ClaimsContradicted contradicted:
                 _relay.HearContradiction(contradicted.First, contradicted.Second);

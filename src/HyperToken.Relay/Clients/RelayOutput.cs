@@ -5,6 +5,7 @@ using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
+using HyperToken.Relay.Channels;
 using HyperToken.Rooms.Relaying;
 
 namespace HyperToken.Relay.Clients;
@@ -23,7 +24,12 @@ internal sealed class RelayOutput : IRelayOutput
     {
         _peer = peer;
         _relay = relay;
+        Seats = new ChannelSeats(peer, relay, this);
     }
+
+    public ChannelSeats Seats { get; }
+
+    public IChannelOutput Channels => Seats;
 
     /// <summary>Whether the peer's publishing backlog is full, so that clients should send nothing more for now.</summary>
     public bool IsBacklogFull => Volatile.Read(ref _pending) >= MaxPending;
@@ -31,7 +37,7 @@ internal sealed class RelayOutput : IRelayOutput
     /// <summary>Publishes a message. The relay's actor is notified only of a failure, or when back-pressure ends.</summary>
     public void Publish(string type, ReadOnlyMemory<byte> payload, string? clientId)
     {
-        Interlocked.Increment(ref _pending);
+        OnPublishStarted();
         _peer.Sender.Publish(new RelayPublication(type, payload, this) { ClientId = clientId, WaitsIndefinitely = true });
     }
 
@@ -48,8 +54,10 @@ internal sealed class RelayOutput : IRelayOutput
         return true;
     }
 
+    public void OnPublishStarted() => Interlocked.Increment(ref _pending);
+
     /// <summary>Counts a completed publication, on any thread. Wakes the relay's actor only when the back-pressure ends.</summary>
-    private void OnPublishCompleted()
+    public void OnPublishCompleted()
     {
         if (Interlocked.Decrement(ref _pending) == MaxPending - 1)
             _relay.Tell(CaughtUp.Instance, ActorRefs.NoSender);

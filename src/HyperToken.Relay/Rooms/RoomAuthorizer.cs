@@ -1,5 +1,6 @@
 using Akka.Event;
 using HyperToken.Relay.Access;
+using HyperToken.Relay.Channels;
 using HyperToken.Relay.Clients;
 using HyperToken.Rooms.Clients;
 using HyperToken.Rooms.Relaying;
@@ -14,9 +15,10 @@ namespace HyperToken.Relay.Rooms;
 internal sealed class RoomAuthorizer(SharedRelayState shared, HttpContext http, ClientCredentials credentials)
 {
     /// <summary>Shorter than the 10 seconds that pages wait for a room.</summary>
-    private static readonly TimeSpan AuthorizationTimeout = TimeSpan.FromSeconds(8);
+    public static readonly TimeSpan AuthorizationTimeout = TimeSpan.FromSeconds(8);
 
     private readonly Func<RoomAccessRequest, ValueTask<RoomAccess>>? _authorize = shared.Settings.Authorize;
+    private readonly ChannelAuthorizer _channels = new(shared, http);
     private (string Code, string? ExactName)? _lastRoom;
     private bool _hasLastCheckFailed;
 
@@ -39,12 +41,14 @@ internal sealed class RoomAuthorizer(SharedRelayState shared, HttpContext http, 
         "room:create" => _authorize is not null,
         "room:join" => _authorize is not null && message.RoomCode is not null,
         TokenRenewal.Type => credentials.IsRenewable,
-        _ => false,
+        _ => _channels.Concerns(message),
     };
 
-    /// <summary>Attaches the application's decision to a room request or a new token, or returns an error for the client.</summary>
+    /// <summary>Attaches the application's decision to a request or a new token, or returns an error for the client.</summary>
     public async Task<(ClientMessage? Message, string? Error)> CheckAsync(ClientMessage message)
     {
+        if (_channels.Concerns(message))
+            return (await _channels.CheckAsync(message).ConfigureAwait(false), null);
         if (message.Type != TokenRenewal.Type)
             return (message.With(await AuthorizeRoomAsync(message).ConfigureAwait(false)), null);
 
@@ -86,7 +90,10 @@ internal sealed class RoomAuthorizer(SharedRelayState shared, HttpContext http, 
     private async Task<TokenRenewal> AuthorizeAgainAsync() => new(
         credentials.ExpiresAt,
         await AuthorizeLobbyAsync().ConfigureAwait(false),
-        _lastRoom is var (code, exactName) ? await AuthorizeAsync(code, exactName, isNew: false).ConfigureAwait(false) : null);
+        _lastRoom is var (code, exactName) ? await AuthorizeAsync(code, exactName, isNew: false).ConfigureAwait(false) : null)
+    {
+        Channels = await _channels.AuthorizeAgainAsync().ConfigureAwait(false),
+    };
 
     private async Task<RoomPermit> AuthorizeAsync(string? code, string? exactName, bool isNew)
     {

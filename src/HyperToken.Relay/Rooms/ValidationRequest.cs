@@ -10,8 +10,11 @@ namespace HyperToken.Relay.Rooms;
 /// </summary>
 public sealed class ValidationRequest
 {
-    /// <summary>The room's code, in upper case. Null for the lobby.</summary>
+    /// <summary>The room's code, in upper case. Null for the lobby, and for a channel.</summary>
     public string? Code { get; init; }
+
+    /// <summary>The name of the channel in which a page broadcasts. Null for a room or the lobby.</summary>
+    public string? Channel { get; init; }
 
     /// <summary>The user that ASP.NET Core authenticated when the client connected, or last renewed its token.</summary>
     public ClaimsPrincipal User { get; init; } = new();

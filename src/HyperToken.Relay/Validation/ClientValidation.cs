@@ -38,8 +38,10 @@ internal sealed class ClientValidation(SharedRelayState shared, IActorRef relay,
         {
             if (submission is WriteSubmission writes)
                 await JudgeAsync(writes).ConfigureAwait(false);
+            else if (submission is ChannelSubmission inChannel)
+                await JudgeAsync(submission, [inChannel.Broadcast], inChannel.Request.Name).ConfigureAwait(false);
             else
-                await JudgeAsync((BroadcastSubmission)submission).ConfigureAwait(false);
+                await JudgeAsync(submission, ((BroadcastSubmission)submission).Broadcasts, channel: null).ConfigureAwait(false);
         }
         finally
         {
@@ -83,9 +85,9 @@ internal sealed class ClientValidation(SharedRelayState shared, IActorRef relay,
         }
     }
 
-    private async Task JudgeAsync(BroadcastSubmission submission)
+    private async Task JudgeAsync(Submission submission, IReadOnlyList<SubmittedBroadcast> broadcasts, string? channel)
     {
-        foreach (var broadcast in submission.Broadcasts)
+        foreach (var broadcast in broadcasts)
         {
             connection.Aborted.ThrowIfCancellationRequested();
             var request = new ValidationRequest
@@ -93,6 +95,7 @@ internal sealed class ClientValidation(SharedRelayState shared, IActorRef relay,
                 Code = submission.Room,
                 User = http.User,
                 From = submission.From,
+                Channel = channel,
                 Type = broadcast.Type,
                 Payload = broadcast.Payload,
                 Message = broadcast.Json,

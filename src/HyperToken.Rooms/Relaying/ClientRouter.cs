@@ -15,6 +15,7 @@ internal sealed class ClientRouter(
     RoomRequests requests,
     MemberRequests members,
     ClaimRequests claims,
+    ChannelRequests channels,
     JsModuleRequests jsModule,
     TokenExpiry tokens,
     LetterReceiver letters,
@@ -52,6 +53,12 @@ internal sealed class ClientRouter(
     /// <summary>Passes on what the validator has accepted, and tells the client of the rest.</summary>
     public void OnValidated(RelayClient client, Submission submission, RelayTurn turn)
     {
+        if (submission is ChannelSubmission inChannel)
+        {
+            channels.OnValidated(client, inChannel, turn);
+            return;
+        }
+
         // A member loses its room when it enters again over another connection. It then resends what the relay lacks.
         if (client.Audience != submission.Audience)
             counters.Forbidden++;
@@ -91,7 +98,8 @@ internal sealed class ClientRouter(
     {
         if (settings.HasRooms && (requests.TryHandle(client, message, turn.Now) || members.TryHandle(client, message, turn)))
             return;
-        if (claims.TryHandle(client, message, turn) || jsModule.TryHandle(client, message, turn.Now))
+        if (claims.TryHandle(client, message, turn) || channels.TryHandle(client, message, turn)
+            || jsModule.TryHandle(client, message, turn.Now))
             return;
 
         if (ServerNotices.IsReserved(message.Type))

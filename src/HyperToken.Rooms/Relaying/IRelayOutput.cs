@@ -11,6 +11,8 @@ namespace HyperToken.Rooms.Relaying;
 /// </summary>
 internal interface IRelayOutput
 {
+    IChannelOutput Channels { get; }
+
     /// <summary>Broadcasts a message to all peers of the overlay.</summary>
     /// <param name="type">The message's type.</param>
     /// <param name="payload">The message's payload.</param>

@@ -50,7 +50,11 @@ internal sealed class JsModuleRequests(RelaySettings settings, RelayCounters cou
 
         writer.WriteField(",\"key\":"u8, client.Key ?? "");
         if (client.Key is not null)
+        {
             writer.WriteField(",\"maxBytes\":"u8, MaxBytes);
+            writer.Raw(",\"hasChannels\":true"u8);
+        }
+
         if (client.Traits.RequiresAuthorization || client.Traits.IsValidated)
             writer.Raw(",\"isChecked\":true"u8);
         if (client.Traits.HasOfferedToken)

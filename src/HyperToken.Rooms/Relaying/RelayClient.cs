@@ -97,6 +97,9 @@ internal sealed class RelayClient
     /// <summary>The client's subscription and rate limit for claims, or null before its first request.</summary>
     internal ClientClaimState? ClaimState { get; set; }
 
+    /// <summary>The page's channels, or null before its first request to join one.</summary>
+    internal ClientChannels? Channels { get; set; }
+
     /// <summary>How the client reaches its peers, or null before its first report.</summary>
     internal ClientPaths? Paths { get; set; }
 

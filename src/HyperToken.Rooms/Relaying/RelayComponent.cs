@@ -35,6 +35,8 @@ internal sealed class RelayComponent
     private readonly SessionList _sessions;
     private readonly JsModuleRequests _jsModule;
     private readonly ClaimRequests _claims;
+    private readonly PageChannelList _channels;
+    private readonly ChannelRequests _channelRequests;
     private readonly Greeter _greeter;
     private readonly ClientRouter _router;
     private readonly PresencePublisher _presence;
@@ -72,6 +74,8 @@ internal sealed class RelayComponent
         _relays = new RemoteRelayList(settings, _presence, _remoteClients, _letterReceiver, syncs, Counters);
         Outdated = new OutdatedRelays(settings, _relays);
         _claims = new ClaimRequests(_clients, secrets, Counters);
+        _channels = new PageChannelList(self, settings, secrets, Counters);
+        _channelRequests = new ChannelRequests(settings, _channels, Counters);
         _greeter = new Greeter(_clients, _remoteClients, _relays, _rooms, _jsModule, secrets);
         _letterSender = new LetterSender(settings, _presence, _relays, Counters);
         _start = new RelayStartup(settings, _relays, syncs);
@@ -92,7 +96,8 @@ internal sealed class RelayComponent
         var members = new MemberRequests(settings, secrets, _rooms, _moves, sequencer, _jsModule, sender, Homes.Saves, Counters);
         _roomRequests = new RoomRequests(settings, secrets, _rooms, _moves, members, _greeter, _start, Homes.Admission, _relays, Counters);
         _router = new ClientRouter(
-            settings, _clients, _rooms, _roomRequests, members, _claims, _jsModule, _tokens, _letterReceiver, sender, Counters);
+            settings, _clients, _rooms, _roomRequests, members, _claims, _channelRequests, _jsModule, _tokens, _letterReceiver, sender,
+            Counters);
         _overlay = new OverlayReceiver(
             settings, _rooms, Homes, RemovedUsers, _router, _relays, Outdated, _letterSender, _letterReceiver, Counters);
     }
@@ -167,6 +172,7 @@ internal sealed class RelayComponent
         _letterReceiver.NextDeadline,
         _presence.NextDeadline,
         _greeter.NextDeadline,
+        _channels.NextDeadline,
         _rooms.NextDeadline,
         _start.NextDeadline,
         _sync.NextDeadline,
@@ -239,6 +245,7 @@ internal sealed class RelayComponent
         {
             _sessions.Remove(client);
             _roomRequests.Cancel(client);
+            _channels.RemoveFromAll(client);
             _presence.NoteChange(client, now, hasLeft: true);
         }
 
@@ -264,6 +271,7 @@ internal sealed class RelayComponent
         ArgumentNullException.ThrowIfNull(client);
         var isKept = _sessions.TrySuspend(client, now);
         _moves.EndForwarding(client, now);
+        _channels.RemoveFromAll(client);
         return isKept;
     }
 
@@ -282,6 +290,7 @@ internal sealed class RelayComponent
             return null;
 
         _moves.EndForwarding(client, now);
+        _channels.RemoveFromAll(client);
         _tokens.OnConnected(client, now);
         _greeter.WelcomeBack(client, now);
         if (previous is BufferingPort away)
@@ -378,6 +387,10 @@ internal sealed class RelayComponent
         _claims.ReportConflict(first, second);
     }
 
+    /// <summary>Processes an outcome of a request to <see cref="IRelayOutput.Channels"/>, or news from a channel.</summary>
+    public void HearChannel(ChannelReport report, Instant now, IRelayOutput output) =>
+        _channelRequests.OnReport(report, new RelayTurn(now, output));
+
     /// <summary>Does everything that is due.</summary>
     public void Advance(Instant now, IRelayOutput output)
     {
@@ -396,6 +409,7 @@ internal sealed class RelayComponent
         _tokens.Advance(now);
         Mover.Advance(now);
         RemoveEnded(now);
+        _channels.Advance(turn);
         Homes.Flush(turn);
     }
 

@@ -70,7 +70,7 @@ internal sealed class RelayCounters
     /// <summary>Messages and claim requests that have not passed between <see cref="Visitors"/> and peers.</summary>
     internal long Withheld { get; set; }
 
-    /// <summary>Rejections because of a limit: room requests, profiles, state entries, and WebRTC signals for forwarding.</summary>
+    /// <summary>Rejections because of a limit: room and channel requests, profiles, state entries, and signals for forwarding.</summary>
     internal long OverLimit { get; set; }
 
     /// <summary>Duplicate room broadcasts, resent because their authors had changed relays. They were dropped.</summary>

@@ -19,6 +19,9 @@ public sealed record RelaySettings
     /// <summary>Whether clients can create rooms. If not, messages about rooms are forwarded like any other.</summary>
     public bool HasRooms { get; init; } = true;
 
+    /// <summary>How many channels one page may be in.</summary>
+    internal int MaxChannelsPerClient { get; init; } = 64;
+
     /// <summary>Whether the host saves rooms. Such relays are preferred as homes.</summary>
     internal bool HasFolder => FolderPath is not null;
 

@@ -188,6 +188,10 @@ internal sealed class RelayMachine : IRelayOutput, VirtualNetwork.IPolled
         _network.After(responseTime, () => WhenRunning(() => Component.Sent(to, isAcknowledged, Now, this)));
     }
 
+    public RecordedChannels ChannelRequests { get; } = new();
+
+    public IChannelOutput Channels => ChannelRequests;
+
     public List<string> SentToPeers { get; } = [];
 
     public void SendFor(string clientId, PeerId to, string type, ReadOnlyMemory<byte> payload) =>

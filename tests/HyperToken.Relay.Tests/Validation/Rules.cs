@@ -33,6 +33,8 @@ internal sealed class Rules : IDisposable
         {
             case "junk":
                 return MessageVerdict.Reject("No junk.");
+            case "late":
+                return MessageVerdict.Drop;
             case "mute":
                 return MessageVerdict.Reject("");
             case "ignore":

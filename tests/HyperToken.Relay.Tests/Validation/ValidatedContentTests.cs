@@ -76,6 +76,22 @@ public sealed class ValidatedContentTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_dropped_broadcast_is_refused_and_its_page_is_not_blamed()
+    {
+        using var observer = await _relay.OpenAsync();
+        using var page = await _relay.OpenAsync($"{Pages.Module}lobby");
+
+        for (var i = 0; i < 50; i++)
+        {
+            await page.SayAsync("late");
+            Assert.EndsWith(""","refusedType":"say"}""", await page.NextWithAsync("error"), StringComparison.Ordinal);
+        }
+
+        await page.SayAsync("in time");
+        Assert.Single(await observer.ReadUpToAsync("in time"));
+    }
+
+    [Fact]
     public async Task An_original_client_is_validated_in_both_formats_and_with_all_its_fields()
     {
         using var observer = await _relay.OpenAsync();

@@ -28,8 +28,8 @@ internal sealed class OwnValidation(PeerId self, ApplicationValidator<EnvelopeBo
         }
 
         // The message gets its number and its time only once it is accepted.
-        var call = validator.JudgeAsync(
-            new EnvelopeBody(self, Incarnation: 0, Sequence: 0, CreatedMicros: 0, publication.Type, publication.Payload));
+        var call = validator.JudgeAsync(new EnvelopeBody(
+            self, Incarnation: 0, Sequence: 0, CreatedMicros: 0, publication.Type, publication.Payload, ClientId: publication.ClientId));
         if (call.IsCompleted && Volatile.Read(ref _waiting) == 0)
         {
             Finish(publication, call.Result);

@@ -53,12 +53,13 @@ internal sealed class PeerPort(PeerComponent peer, Publisher publisher, Publishe
     public void Connect(Contact to) => _output.Signal(new LinkWanted(to));
 
     /// <inheritdoc cref="RequestExchange.Ask"/>
-    public MessageId Ask(in PeerId target, string type, ReadOnlyMemory<byte> payload, TimeSpan timeout, ChannelId? channel)
+    public MessageId Ask(
+        in PeerId target, string type, ReadOnlyMemory<byte> payload, TimeSpan timeout, ChannelId? channel, string? clientId)
     {
         // The other peer should get the caller's earlier broadcasts first.
         var now = _clock.Now;
         publisher.SendAtOnce(now);
-        return peer.Features.Requests.Ask(target, type, payload, timeout, peer.BeginTurn(now, _output), channel);
+        return peer.Features.Requests.Ask(target, type, payload, timeout, peer.BeginTurn(now, _output), channel, clientId);
     }
 
     /// <inheritdoc cref="RequestExchange.Cancel"/>

@@ -20,6 +20,9 @@ internal sealed class PendingAsk(PeerId target, string type, ReadOnlyMemory<byte
     /// <summary>The channel whose handler is to answer, or null.</summary>
     public ChannelId? Channel { get; init; }
 
+    /// <summary>The relay's page that asks, or null if the application does.</summary>
+    public string? ClientId { get; init; }
+
     /// <summary>The id of the request, once it is sent. For the peer's actor alone.</summary>
     public MessageId? Id { get; set; }
 

@@ -24,10 +24,11 @@ internal sealed class RequestProtocol(RequestHandlers handlers, CancellationToke
 
     /// <summary>Asks another peer. Any thread may call it.</summary>
     public async Task<ReadOnlyMemory<byte>> AskAsync(
-        PeerId target, string type, ReadOnlyMemory<byte> payload, TimeSpan timeout, CancellationToken stop, ChannelId? channel = null)
+        PeerId target, string type, ReadOnlyMemory<byte> payload, TimeSpan timeout, CancellationToken stop, ChannelId? channel = null,
+        string? clientId = null)
     {
         stop.ThrowIfCancellationRequested();
-        var ask = new PendingAsk(target, type, payload, timeout) { Channel = channel };
+        var ask = new PendingAsk(target, type, payload, timeout) { Channel = channel, ClientId = clientId };
 
         // A stopped actor never gets the message.
         using var stopped = peerStopped.UnsafeRegister(static call => FailAsStopped((PendingAsk)call!), ask);
@@ -114,7 +115,7 @@ internal sealed class RequestProtocol(RequestHandlers handlers, CancellationToke
     {
         try
         {
-            ask.Id = _peer.Ask(ask.Target, ask.Type, ask.Payload, ask.Timeout, ask.Channel);
+            ask.Id = _peer.Ask(ask.Target, ask.Type, ask.Payload, ask.Timeout, ask.Channel, ask.ClientId);
             _asks.Add(ask.Id.Value, ask);
         }
         catch (ArgumentException invalid)

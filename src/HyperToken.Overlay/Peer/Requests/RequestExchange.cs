@@ -49,14 +49,26 @@ internal sealed class RequestExchange : IPeerFeature
     public static TimeSpan TimeoutOf(EnvelopeBody request) =>
         TimeSpan.FromMilliseconds(Math.Min(request.Request!.TimeoutMillis, MaxTimeout.TotalMilliseconds));
 
+    /// <summary>Returns the failure for which a response stands, or null for an answer.</summary>
+    public static RequestFailure? FailureOf(RequestPart response) => response switch
+    {
+        RequestPart.Answer => null,
+        RequestPart.NoHandler => RequestFailure.NoHandler,
+        RequestPart.Busy => RequestFailure.Busy,
+        RequestPart.Rejected => RequestFailure.Rejected,
+        RequestPart.TimedOut => RequestFailure.TimedOut,
+        _ => RequestFailure.Failed,
+    };
+
     /// <summary>Sends a request, and returns its id. A <see cref="RequestCompleted"/> signal follows within the time-out.</summary>
     /// <exception cref="ArgumentException">The type or the payload is too long.</exception>
     public MessageId Ask(
-        in PeerId target, string type, ReadOnlyMemory<byte> payload, TimeSpan timeout, Turn turn, ChannelId? channel = null)
+        in PeerId target, string type, ReadOnlyMemory<byte> payload, TimeSpan timeout, Turn turn, ChannelId? channel = null,
+        string? clientId = null)
     {
         var timeoutMillis = (uint)Math.Ceiling(timeout.TotalMilliseconds);
         var header = new RequestHeader(RequestPart.Request, TimeoutMillis: timeoutMillis) { Channel = channel };
-        var request = _messages.Compose(type, payload, target, turn.Now) with { Request = header };
+        var request = _messages.Compose(type, payload, target, turn.Now, clientId) with { Request = header };
         var id = request.Id;
         if (_own.Count >= _settings.Calls.MaxWaiting + _settings.MaxRoutes)
         {
@@ -161,16 +173,7 @@ internal sealed class RequestExchange : IPeerFeature
             return;
         }
 
-        RequestFailure? failure = header.Part switch
-        {
-            RequestPart.Answer => null,
-            RequestPart.NoHandler => RequestFailure.NoHandler,
-            RequestPart.Busy => RequestFailure.Busy,
-            RequestPart.Rejected => RequestFailure.Rejected,
-            RequestPart.TimedOut => RequestFailure.TimedOut,
-            _ => RequestFailure.Failed,
-        };
-        Complete(header.Request, failure, message.Payload, turn);
+        Complete(header.Request, FailureOf(header.Part), message.Payload, turn);
     }
 
     private void OnResponseSent(Incoming request, SendOutcome outcome, Turn turn)

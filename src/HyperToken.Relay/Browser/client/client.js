@@ -50,6 +50,7 @@ export class Client {
   #relay;
   #wantsDirect;
   #emit;
+  #extension = null;
   #heldEvents = null;
   #peersToFlush = new Set();
   #isFlushScheduled = false;
@@ -119,6 +120,21 @@ export class Client {
     await this.post(JSON.stringify(message));
   }
 
+  /** Lets hypertoken-channels.js use the connection. That module is built apart, so it cannot use the members with shortened names. */
+  extend(extension) {
+    if (this.#extension)
+      throw new Error("This client has another copy of hypertoken-channels.js.");
+
+    this.#extension = extension;
+    return {
+      signal: this.closer.signal,
+      welcome: this.address && this.welcome,
+      post: (text, write) => this.post(text, { write }),
+      check: text => this.limits.check(text),
+      raise: promise => this.report(promise),
+    };
+  }
+
   async send(id, type, payload = null, options) {
     const peer = this.#receiver(id);
     if (isBinary(payload) && !options?.newestOnly) {
@@ -136,7 +152,7 @@ export class Client {
     this.limits.check(text);
     if (!options?.newestOnly)
       await (!peer && this.kept.isInUse ? this.unicasts.send(id, text) : this.post(toPeer(id, text)));
-    else if (!peer?.channel?.sendNewest(text))
+    else if (!peer?.dataChannel?.sendNewest(text))
       await this.post(toPeer(peer?.address ?? id, text), { replaces: `${id} ${type}` });
   }
 
@@ -175,7 +191,7 @@ export class Client {
     const text = textFor(recipients, written, message);
     this.limits.check(text);
     const item = options?.newestOnly ? null : sendLog.add(text);
-    const direct = recipients.filter(peer => item ? peer.sendDirectly(item) : peer.channel?.sendNewest(text)).map(peer => peer.address);
+    const direct = recipients.filter(peer => item ? peer.sendDirectly(item) : peer.dataChannel?.sendNewest(text)).map(peer => peer.address);
     const order = item ? { sendLog, number: sendLog.last } : { replaces: `${sendLog.stream} ${type}` };
 
     // Skip the relay only if everybody in the room has been reached directly.
@@ -275,6 +291,7 @@ export class Client {
     this.kept.opened();
     this.rooms.opened(Date.now() - downtime);
     this.peers.reconnect(hasMoved, wasConnected && Boolean(welcome.key));
+    this.#extension?.onWelcome(welcome);
     this.emit("open", { id: this.id, address: this.address });
     this.flushSoon();
   }
@@ -294,6 +311,8 @@ export class Client {
       this.welcome.iceServers = message.iceServers;
     else if (message.cmd === "error")
       this.#handleError(message);
+    else if (this.#extension && type?.startsWith("relay:channel-"))
+      this.#extension.onNotice(message);
     else if (type?.startsWith("relay:"))
       this.emit("relay", message);
   }
@@ -396,7 +415,7 @@ export class Client {
     const needsBye = peer => peer.link && !peer.dormantSince && !(peer.isMember && peer.link.isIdle && this.kept.size > SMALL_GROUP + 1);
     this.peers.all.filter(needsBye).forEach(peer => texts.push(...peer.leave(bye)));
     this.#relay.close(texts, lingers);
-    this.peers.all.forEach(peer => peer.channel?.close({ isSilent: true }));
+    this.peers.all.forEach(peer => peer.dataChannel?.close({ isSilent: true }));
   }
 
   #resume() {

@@ -87,9 +87,9 @@ async function shareChunk(client, sharers, chunk) {
 
 async function sendChunk(peer, chunk, isShared, progress) {
   const { file, at, bytes } = chunk;
-  const isDirect = !isShared && peer.isUpToDate && peer.channel?.isOpen;
+  const isDirect = !isShared && peer.isUpToDate && peer.dataChannel?.isOpen;
   if (isDirect)
-    await enqueue(peer, () => sendBinary(peer.channel, chunk));
+    await enqueue(peer, () => sendBinary(peer.dataChannel, chunk));
 
   const received = isShared || isDirect ? (await peer.pendingRequests.ask({ file, upTo: at + bytes.length })).payload : at;
   if (!(received >= at + bytes.length)) {
@@ -101,14 +101,14 @@ async function sendChunk(peer, chunk, isShared, progress) {
   progress(at + bytes.length);
 }
 
-async function sendBinary(channel, chunk) {
+async function sendBinary(dataChannel, chunk) {
   for (const { at, part } of partsOf(chunk, BINARY_PART)) {
     const message = new Uint8Array(8 + part.length);
     const header = new DataView(message.buffer);
     header.setUint32(0, chunk.file);
     header.setUint32(4, at);
     message.set(part, 8);
-    await channel?.sendBinary(message);
+    await dataChannel?.sendBinary(message);
   }
 }
 

@@ -2,7 +2,7 @@ import { payloadOf, withUser } from "./payloads.js";
 import { Peer } from "./peer.js";
 import { DEFAULT_TIMEOUT, SMALL_GROUP } from "./shared.js";
 
-const MAX_CHANNELS = 32;
+const MAX_DATA_CHANNELS = 32;
 const MAX_DORMANT = 100;
 
 // Times in milliseconds.
@@ -34,7 +34,7 @@ export class PeerList {
 
   get friends() { return this.all.filter(peer => peer.remoteKey); }
 
-  get acceptsChannels() { return this.#client.canBeDirect && this.all.filter(peer => peer.channel).length < MAX_CHANNELS; }
+  get acceptsDirect() { return this.#client.canBeDirect && this.all.filter(peer => peer.dataChannel).length < MAX_DATA_CHANNELS; }
 
   describe() {
     this.#wantsRoundTrips = true;

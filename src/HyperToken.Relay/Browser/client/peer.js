@@ -1,5 +1,5 @@
 import { ReorderBuffer } from "./broadcasts.js";
-import { Channel } from "./channel.js";
+import { DataChannel } from "./data-channel.js";
 import { FileReceiver } from "./file-receiver.js";
 import { Link } from "./link.js";
 import { payloadOf, withUser } from "./payloads.js";
@@ -12,7 +12,7 @@ const MAX_NEWEST_TYPES = 1000;
 // Times in milliseconds.
 const ACK_DELAY = 50;
 const PING_INTERVAL = 2000;
-const CHANNEL_TIMEOUT = 15_000;
+const DATA_CHANNEL_TIMEOUT = 15_000;
 
 /**
  * Another client, with the link and the data channel to it. To greet a peer is to open the link and say which broadcasts are for it. A peer
@@ -46,7 +46,7 @@ export class Peer {
   dormantSince = 0;
   lastSeenAt = Date.now();
   link = null;
-  channel = null;
+  dataChannel = null;
   files = new FileReceiver(this);
   pendingRequests = new PendingRequests(this);
 
@@ -64,7 +64,7 @@ export class Peer {
   #resumedAt = -Infinity;
   #isBack = false;
   #failure = null;
-  #acceptsChannels = false;
+  #acceptsDirect = false;
   #isProving = false;
   #ackTimer = null;
   #retryAt = 0;
@@ -77,7 +77,7 @@ export class Peer {
     this.member = new Member(client, this);
   }
 
-  get path() { return this.channel?.path ?? "relay"; }
+  get path() { return this.dataChannel?.path ?? "relay"; }
 
   /** Whether the relay or the peer's greeting has said that it supports profiles, state, requests, binary data and fast files. */
   get isUpToDate() { return this.version >= VERSION; }
@@ -130,7 +130,7 @@ export class Peer {
 
   /** Sends a broadcast on the data channel. Returns a falsy value if the relay has to carry it, or still carries earlier ones. */
   sendDirectly(item) {
-    if (!this.channel?.isOpen || this.#acknowledgedLog !== this.#client.sendLog)
+    if (!this.dataChannel?.isOpen || this.#acknowledgedLog !== this.#client.sendLog)
       return null;
 
     this.#client.scheduleSend(this);
@@ -138,19 +138,19 @@ export class Peer {
     return this.link.push(item);
   }
 
-  /** Notes a write that a later item could overtake. Writes from before the channel's signalling have arrived by the time it opens. */
+  /** Notes a write that a later item could overtake. Writes from before the data channel's signalling have arrived by the time it opens. */
   noteWrite(key) {
-    if (this.isMember && this.channel?.isOpen === false)
+    if (this.isMember && this.dataChannel?.isOpen === false)
       this.#relayedKeys.add(key);
   }
 
   /** Sends the queued items on the data channel. Returns false if the relay has to carry them. */
   flush() {
-    if (!this.channel?.isOpen)
+    if (!this.dataChannel?.isOpen)
       return false;
 
-    for (let frame; this.channel.hasCapacity && (frame = this.link.next(MAX_PIECE));)
-      this.channel.send(frame);
+    for (let frame; this.dataChannel.hasCapacity && (frame = this.link.next(MAX_PIECE));)
+      this.dataChannel.send(frame);
 
     return true;
   }
@@ -248,8 +248,8 @@ export class Peer {
     this.member.tick(now);
     this.files.tick(now);
     const hasTimedOut = this.link?.hasTimedOut(now);
-    if (hasTimedOut || this.channel?.isOpen === false && now > this.#retryAt)
-      this.channel?.close();
+    if (hasTimedOut || this.dataChannel?.isOpen === false && now > this.#retryAt)
+      this.dataChannel?.close();
     if (hasTimedOut)
       this.retransmit();
 
@@ -282,18 +282,18 @@ export class Peer {
       const { address, peers } = this.#client;
 
       // If both sides offer at once, the offer from the smaller address wins.
-      if (!this.link || !peers.acceptsChannels || this.channel?.isOpen === false && address < this.address)
+      if (!this.link || !peers.acceptsDirect || this.dataChannel?.isOpen === false && address < this.address)
         return;
 
-      this.channel?.close();
-      this.#openChannel();
+      this.dataChannel?.close();
+      this.#openDataChannel();
     }
 
-    this.channel?.signal(message);
+    this.dataChannel?.signal(message);
   }
 
   closed(wasOpen) {
-    this.channel = null;
+    this.dataChannel = null;
     this.#relayedKeys.clear();
     this.#retryDelay = wasOpen ? 2000 : Math.min(this.#retryDelay * 2, 300_000);
     this.#retryAt = Date.now() + this.#retryDelay;
@@ -320,7 +320,7 @@ export class Peer {
     this.#failure = error;
     this.link?.fail(error);
     this.pendingRequests.fail(error);
-    this.channel?.close();
+    this.dataChannel?.close();
   }
 
   #handle(item) {
@@ -346,7 +346,7 @@ export class Peer {
     if (hello) {
       this.remoteKey = String(hello.key);
       this.version = Math.max(this.version, hello.version || 1);
-      this.#acceptsChannels = hello.direct;
+      this.#acceptsDirect = hello.direct;
       this.#upgrade(Date.now());
     } else if (start) {
       this.reorderBuffer.start(start, item.room);
@@ -399,13 +399,13 @@ export class Peer {
   /** Offers a data channel if one is due. Only the side with the smaller address offers. */
   #upgrade(now) {
     const { address, peers } = this.#client;
-    if (this.#acceptsChannels && !this.channel && now >= this.#retryAt && address < this.address && peers.acceptsChannels)
-      this.#openChannel().offer();
+    if (this.#acceptsDirect && !this.dataChannel && now >= this.#retryAt && address < this.address && peers.acceptsDirect)
+      this.#openDataChannel().offer();
   }
 
-  #openChannel() {
-    this.#retryAt = Date.now() + CHANNEL_TIMEOUT;
-    return this.channel = new Channel(this.#client, this);
+  #openDataChannel() {
+    this.#retryAt = Date.now() + DATA_CHANNEL_TIMEOUT;
+    return this.dataChannel = new DataChannel(this.#client, this);
   }
 }
 

@@ -1,6 +1,5 @@
 import { writeMessage } from "./payloads.js";
-
-const errorWith = (code, message) => Object.assign(new Error(message), { code });
+import { errorWith } from "./shared.js";
 
 /** One counter for all, so that a late response cannot be taken for that of a new request to a member that has returned. */
 let lastId = 0;

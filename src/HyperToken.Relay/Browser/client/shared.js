@@ -46,6 +46,8 @@ export const stampAfter = stamp => Math.max(Date.now(), Math.floor(stamp) + 1) +
 /** Whether the browser raises `freeze` before it stops a page's scripts. Chromium does. */
 export const announcesFreezing = () => "onfreeze" in (globalThis.document ?? {});
 
+export const errorWith = (code, message) => Object.assign(new Error(message), { code });
+
 export const ignore = () => { };
 
 /** Prevents an unhandled rejection, because callers may ignore the promise. */

@@ -184,7 +184,7 @@ export class SharedState {
 
     limits.check(JSON.stringify([key, text]));
     const stamp = this.#stampFor(key, text);
-    this.#sendToPeers([[key, stamp, text]], peer => !peer.isMember || peer.channel?.isOpen);
+    this.#sendToPeers([[key, stamp, text]], peer => !peer.isMember || peer.dataChannel?.isOpen);
     peers.recipients.forEach(peer => peer.noteWrite(key));
     kept.write(key);
     this.#set(key, stamp, text, id, kept.access.user);

@@ -1,7 +1,7 @@
 namespace HyperToken.Rooms.Clients;
 
-/// <summary>The application's decision on what a client may do in one room, or in the lobby (outside rooms).</summary>
-/// <param name="Room">The code of the room that the application was asked about, or null for the lobby.</param>
+/// <summary>The application's decision on what a client may do in one room, in the lobby (outside rooms), or in a channel.</summary>
+/// <param name="Room">The code of the room that the application was asked about, the channel's name, or null for the lobby.</param>
 /// <param name="MayEnter">Whether the client may enter, and so receive all broadcasts and read the state.</param>
 /// <param name="MayPublish">Whether it may broadcast.</param>
 /// <param name="MayWrite">Whether it may change the state.</param>
@@ -12,6 +12,9 @@ internal sealed record RoomPermit(string? Room, bool MayEnter, bool MayPublish, 
 
     /// <summary>Why the client may not enter, if the relay has overruled the application.</summary>
     public string? Cause { get; init; }
+
+    /// <summary>Whether the check for a channel has thrown or timed out, so that a later attempt may succeed.</summary>
+    public bool HasCheckFailed { get; init; }
 }
 
 /// <summary>The result of checking a new token that a connected client has presented.</summary>
@@ -22,4 +25,7 @@ internal sealed record TokenRenewal(Instant ExpiresAt, RoomPermit? Lobby, RoomPe
 {
     /// <summary>The type of the relay's request for a new token, and of the client's response.</summary>
     public const string Type = "relay:token";
+
+    /// <summary>The permits for the client's channels under the new token, by their names.</summary>
+    public IReadOnlyDictionary<string, RoomPermit>? Channels { get; init; }
 }

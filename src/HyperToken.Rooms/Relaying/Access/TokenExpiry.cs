@@ -36,7 +36,7 @@ internal sealed class TokenExpiry(ClientList clients, Evictions evictions)
     {
         // A pending room request still has the permit of the old token.
         var hasSameRights = client.PendingRoomRequest is null && client.Traits.LobbyPermit == renewal.Lobby
-            && (client.Room is null || client.Permit == renewal.Room);
+            && (client.Room is null || client.Permit == renewal.Room) && client.Channels?.AreUnchangedBy(renewal) != false;
         if (!hasSameRights)
         {
             evictions.Add(client, EvictionReason.RightsChanged, now);

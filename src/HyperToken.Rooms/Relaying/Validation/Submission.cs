@@ -14,17 +14,17 @@ internal abstract class Submission(RelayClient client, ClientMessage message)
     public Audience Audience { get; } = client.Audience!;
 
     /// <summary>The sender's room, or null for the lobby.</summary>
-    public string? Room { get; } = client.Room;
+    public string? Room { get; protected init; } = client.Room;
 
     /// <summary>The id by which other clients know the sender.</summary>
-    public string From { get; } = client.Member?.Id ?? client.Id;
+    public string From { get; protected init; } = client.Member?.Id ?? client.Id;
 
     public ClientMessage Message => message;
 
     /// <summary>Whether a message may become a submission. That also depends on where its sender is, which only the relay knows.</summary>
     public static bool MayResultFrom(ClientMessage message, bool usesJsModule) => message.Type switch
     {
-        "room:write" => true,
+        "room:write" or ChannelRequest.Broadcast => true,
         ForwardingReport.Type when usesJsModule => false,
         _ => message.TargetPeerId is null,
     };
@@ -33,7 +33,7 @@ internal abstract class Submission(RelayClient client, ClientMessage message)
 /// <summary>One broadcast or write of a <see cref="Submission"/>.</summary>
 internal abstract class SubmittedItem
 {
-    private const string NeutralReason = "The relay could not validate this.";
+    public const string NeutralReason = "The relay could not validate this.";
 
     /// <summary>Null until the item has been judged. An item without a verdict is refused.</summary>
     public MessageVerdict? Verdict { get; set; }

@@ -3,7 +3,7 @@ import { MAX_IN_FLIGHT, MAX_PIECE } from "./shared.js";
 const PATH_POLL_INTERVAL = 5000;
 
 /** A WebRTC connection with two data channels: one reliable, and one unreliable and unordered. */
-export class Channel {
+export class DataChannel {
   /** "direct" or "turn". Null until the connection is open. */
   path = null;
 
@@ -91,7 +91,7 @@ export class Channel {
     this.#releaseWaiters();
   }
 
-  get #isInUse() { return this.#peer.channel === this; }
+  get #isInUse() { return this.#peer.dataChannel === this; }
 
   #releaseWaiters() { this.#capacityWaiters.splice(0).forEach(resolve => resolve()); }
 
