@@ -4,7 +4,6 @@ using HyperToken.Common;
 using HyperToken.Facade;
 using HyperToken.FanOut;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Peer;
 using HyperToken.Peers;
 using HyperToken.Relay.Clients;
 using HyperToken.Rooms.Clients;
