@@ -24,7 +24,13 @@ internal sealed class ChannelTraffic
             _copies[(int)part] += copies;
     }
 
-    public void CountDelivery(bool isFirst) => Interlocked.Increment(ref isFirst ? ref _deliveries : ref _deliveredTwice);
+    public void CountDelivery(bool isFirst)
+    {
+        if (isFirst)
+            Interlocked.Increment(ref _deliveries);
+        else
+            Interlocked.Increment(ref _deliveredTwice);
+    }
 
     public void CountWrongDelivery() => Interlocked.Increment(ref _deliveredWrongly);
 }

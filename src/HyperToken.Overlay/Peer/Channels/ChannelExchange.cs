@@ -287,7 +287,9 @@ internal sealed class ChannelExchange : IPeerFeature
     {
         if (_carried.TryAdd(leaf, channel, turn.Neighbours.Role) is { } refusal)
         {
-            _context.Counters.ChannelsRefused += refusal == CarryOutcome.Full ? 1 : 0;
+            if (refusal == CarryOutcome.Full)
+                _context.Counters.ChannelsRefused++;
+
             Links.Send(leaf, channel, new CarryReplyFrame(refusal), turn);
             return;
         }

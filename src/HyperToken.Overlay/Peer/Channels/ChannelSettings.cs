@@ -12,5 +12,5 @@ internal sealed record ChannelSettings
     public int MaxCarriedPerLeaf { get; init; } = 1024;
 
     /// <summary>The number of links to other participants that do not count towards the peer's own limit.</summary>
-    public int MaxLinks { get; init; } = 128;
+    public int MaxLinks { get; init; } = 512;
 }
