@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using HyperToken.Overlay.Broadcast.Chunks;
 using HyperToken.Overlay.Broadcast.Leaves;
 using HyperToken.Overlay.Broadcast.Offline;
@@ -158,6 +159,9 @@ internal sealed class BroadcastRouter : IPeerFeature
 
     /// <summary>Whether <see cref="BroadcastProgressed"/> signals will follow for a message of this peer, because it is large.</summary>
     public bool IsSending(in MessageId id) => _large.OwnChunks.Contains(id);
+
+    /// <inheritdoc cref="SharedCount.ShareWith"/>
+    public void ShareChunkWindow(StrongBox<long>? sum) => _large.OwnChunks.ShareWindow(sum);
 
     /// <summary>Publishes a message of this peer, and returns the number of contacts that it was sent to.</summary>
     public int Publish(

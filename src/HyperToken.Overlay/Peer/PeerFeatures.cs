@@ -80,7 +80,7 @@ internal sealed class PeerFeatures
             settings,
             incarnation,
             () => Self,
-            () => Broadcasts.Offline.ExpectsOthers,
+            Broadcasts,
             authentication,
             new RoutedFrames(DirectRouter, messages, authentication.Verifier, () => Self),
             random,

@@ -71,8 +71,11 @@ internal sealed class ContactVerifier
     public IReadOnlyList<Contact>? Filter(in PeerId sender, IReadOnlyList<Contact> received, Instant now) =>
         Filter(sender, received, _rateLimiter, now);
 
-    private List<Contact>? FilterParticipants(Contact from, IReadOnlyList<Contact> received, Instant now) =>
-        Filter(from.Id, received, _participantLimiter ??= new PeerRateLimiter(burst: 4096, perSecond: 200), now);
+    private List<Contact>? FilterParticipants(Contact from, IReadOnlyList<Contact> received, Instant now)
+    {
+        _participantLimiter ??= new PeerRateLimiter(burst: 4096, perSecond: 200);
+        return Filter(from.Id, received, _participantLimiter, now);
+    }
 
     private List<Contact>? Filter(in PeerId sender, IReadOnlyList<Contact> received, PeerRateLimiter budget, Instant now)
     {

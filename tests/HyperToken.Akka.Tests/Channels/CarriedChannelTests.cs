@@ -1,5 +1,4 @@
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Peers;
 using HyperToken.Tests.Roles;
 
 namespace HyperToken.Tests.Channels;

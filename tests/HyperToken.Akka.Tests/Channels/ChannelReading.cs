@@ -1,5 +1,3 @@
-using HyperToken.Peers;
-
 namespace HyperToken.Tests.Channels;
 
 /// <summary>Joins and reads channels in tests.</summary>

@@ -1,5 +1,3 @@
-using HyperToken.Peers;
-
 namespace HyperToken.Tests.Channels;
 
 /// <summary>Members that see each other and ask each other.</summary>

@@ -1,6 +1,5 @@
 using Akka.Streams;
 using Akka.Streams.Dsl;
-using HyperToken.Peers;
 using HyperToken.Tests.Faults;
 
 namespace HyperToken.Tests.Channels;
@@ -87,6 +86,19 @@ public sealed class ChannelTests : FaultTestKit
         }));
 
         Assert.All(await read, pictures => Assert.Equal(Count, pictures.Length));
+    }
+
+    [Fact]
+    public async Task Large_messages_in_several_channels_should_not_overflow_their_link()
+    {
+        var peers = await StartNetworkAsync(2);
+        var tables = await Task.WhenAll(Enumerable.Range(0, 8).Select(number => peers.JoinAllAsync($"table {number}")));
+        var read = Task.WhenAll(tables.Select(table => table[1].NextAsync<byte[]>("film")));
+
+        await Task.WhenAll(tables.Select(table => table[0].BroadcastAsync("film", new byte[2 << 20])));
+
+        Assert.All(await read, film => Assert.Equal(2 << 20, film.Length));
+        Assert.Equal(0, (await peers[0].InspectAsync()).LinkReports.Sum(link => link.Traffic.Dropped));
     }
 
     [Fact]

@@ -1,6 +1,5 @@
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
-using HyperToken.Peers;
 
 namespace HyperToken.Tests.Channels;
 

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Strategy;
@@ -17,12 +18,18 @@ internal sealed class OwnChunks(Congestion congestion)
     /// <summary>The maximum number of chunks in flight. All may queue on the same link, which holds 2 MiB by default.</summary>
     private const int MaxWindow = 120;
 
+    /// <summary>
+    /// The maximum for the whole network and all channels together, while several of them send. Each may have one chunk beyond it, whose
+    /// acknowledgement makes it look again.
+    /// </summary>
+    private const int MaxSharedWindow = 88;
+
     /// <summary>Above this many queued bytes, the application's next message has to wait.</summary>
     private const long MaxWaitingBytes = 16 << 20;
 
     // Allocated on first use: most peers publish no large message.
     private SendState? _sending;
-    private int _inFlight;
+    private SharedCount _inFlight;
 
     /// <summary>The payload bytes that have not been sent yet.</summary>
     public long WaitingBytes { get; private set; }
@@ -33,12 +40,17 @@ internal sealed class OwnChunks(Congestion congestion)
     public int PendingMessageCount => _sending?.Messages.Count ?? 0;
 
     /// <summary>Whether the window has room for another chunk.</summary>
-    public bool HasFreeSlot => _inFlight < _sending?.Window.Size;
+    public bool HasFreeSlot =>
+        _inFlight.Own < _sending?.Window.Size
+        && (_inFlight.Own == 0 || _inFlight.Own == _inFlight.Total || _inFlight.Total < MaxSharedWindow);
 
     /// <summary>Whether the queue is so long that the next message should wait.</summary>
     public bool IsFull => WaitingBytes > MaxWaitingBytes;
 
     private UnconfirmedMessages Unconfirmed => congestion.Unconfirmed;
+
+    /// <inheritdoc cref="SharedCount.ShareWith"/>
+    public void ShareWindow(StrongBox<long>? sum) => _inFlight.ShareWith(sum);
 
     /// <summary>Whether a message has chunks that have not been handed over yet.</summary>
     public bool Contains(in MessageId id) => _sending?.Messages.ContainsKey(id) == true;
@@ -66,7 +78,7 @@ internal sealed class OwnChunks(Congestion congestion)
             return false;
 
         chunk = message.NextChunk();
-        _inFlight += SlotsOf(chunk);
+        _inFlight.Add(SlotsOf(chunk));
         if (!chunk.Chunk!.IsParity)
             WaitingBytes -= chunk.Payload.Length;
 
@@ -77,10 +89,10 @@ internal sealed class OwnChunks(Congestion congestion)
     }
 
     /// <summary>Takes a chunk out of the window that has reached nobody, and is sent again later.</summary>
-    public void FreeSlots(HeldMessage chunk) => _inFlight -= SlotsOf(chunk.Envelope.OpenAll()[0]);
+    public void FreeSlots(HeldMessage chunk) => _inFlight.Add(-SlotsOf(chunk.Envelope.OpenAll()[0]));
 
     /// <summary>Puts a chunk back into the window after <see cref="FreeSlots"/>.</summary>
-    public void TakeSlots(HeldMessage chunk) => _inFlight += SlotsOf(chunk.Envelope.OpenAll()[0]);
+    public void TakeSlots(HeldMessage chunk) => _inFlight.Add(SlotsOf(chunk.Envelope.OpenAll()[0]));
 
     /// <summary>Records that another peer has accepted a chunk for forwarding, or that it was given up.</summary>
     public void OnHandedOver(HeldMessage held, bool isGivenUp, Instant now)
@@ -92,7 +104,10 @@ internal sealed class OwnChunks(Congestion congestion)
             return;
 
         for (var slot = 0; slot < SlotsOf(chunk); slot++)
-            _sending.Window.OnAcknowledged(held.ReceivedAt, now, _inFlight--);
+        {
+            _sending.Window.OnAcknowledged(held.ReceivedAt, now, (int)_inFlight.Own);
+            _inFlight.Add(-1);
+        }
 
         message.OnHandedOver(chunk);
         message.LacksChunk |= isGivenUp;

@@ -20,7 +20,7 @@ internal sealed class OfflineBacklog(
 
     // Allocated on first use: most peers are never offline.
     private Queue<HeldMessage>? _waiting;
-    private ByteCount _bytes;
+    private SharedCount _bytes;
     private bool _isInMemory;
     private Instant _resumesAt;
 
@@ -35,7 +35,7 @@ internal sealed class OfflineBacklog(
     /// <summary>Whether a peer without contacts is offline, and not just alone.</summary>
     public bool ExpectsOthers { get; private set; }
 
-    /// <inheritdoc cref="ByteCount.ShareWith"/>
+    /// <inheritdoc cref="SharedCount.ShareWith"/>
     public void ShareLimit(StrongBox<long>? sum) => _bytes.ShareWith(sum);
 
     public void OnSignal(PeerSignal signal)

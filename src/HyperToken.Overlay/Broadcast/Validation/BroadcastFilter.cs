@@ -56,7 +56,7 @@ internal sealed class BroadcastFilter(
 
     public Instant NextDeadline => Instant.EarliestOf(Queue.NextDeadline, _large.NextDeadline, withheld.NextDeadline);
 
-    /// <inheritdoc cref="ByteCount.ShareWith"/>
+    /// <inheritdoc cref="SharedCount.ShareWith"/>
     public void ShareLimits(StrongBox<long>? small, StrongBox<long>? large)
     {
         Queue.ShareLimit(small);

@@ -13,7 +13,7 @@ internal sealed class ValidationQueue(int maxMessages, long maxBytes)
     private readonly SortedSet<ValidationTask> _asked = new(ByPlace);
     private readonly SortedSet<ValidationTask> _postponed = new(ByPlace);
     private readonly Dictionary<StreamId, RangeSet> _numbers = [];
-    private ByteCount _bytes;
+    private SharedCount _bytes;
     private long _scheduled;
 
     /// <summary>The number of messages.</summary>
@@ -21,7 +21,7 @@ internal sealed class ValidationQueue(int maxMessages, long maxBytes)
 
     public Instant NextDeadline => Instant.Min(_asked.Min?.Place.DueAt ?? Instant.Never, _postponed.Min?.Place.DueAt ?? Instant.Never);
 
-    /// <inheritdoc cref="ByteCount.ShareWith"/>
+    /// <inheritdoc cref="SharedCount.ShareWith"/>
     public void ShareLimit(StrongBox<long>? sum) => _bytes.ShareWith(sum);
 
     public ValidationTask? Find(in MessageId id) => _byId.GetValueOrDefault(id);

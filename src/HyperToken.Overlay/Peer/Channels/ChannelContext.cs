@@ -44,6 +44,9 @@ internal sealed class ChannelContext(
         },
     };
 
+    /// <summary>The peer's own chunks in flight, in all channels and in the whole network. They may all wait for one link.</summary>
+    public StrongBox<long> ChunksInFlight { get; } = new();
+
     public RandomSource Random => random;
 
     public PeerCounters Counters => counters;
@@ -79,6 +82,7 @@ internal sealed class ChannelContext(
     /// <summary>Lets the waiting messages of a channel count against the limits of all channels, or no longer.</summary>
     public void ShareLimits(BroadcastScope broadcasts, bool areShared)
     {
+        broadcasts.Router.ShareChunkWindow(areShared ? ChunksInFlight : null);
         broadcasts.Router.Offline.ShareLimit(areShared ? _offline : null);
         broadcasts.Filter?.ShareLimits(areShared ? _unjudged : null, areShared ? _unjudgedLarge : null);
     }

@@ -22,7 +22,7 @@ internal sealed class ChannelExchange : IPeerFeature
     /// <param name="settings">The peer's settings.</param>
     /// <param name="incarnation">A number that is higher on every start of this peer.</param>
     /// <param name="self">Returns the peer's latest contact record.</param>
-    /// <param name="expectsNetwork">See <see cref="ChannelContext.ExpectsNetwork"/>.</param>
+    /// <param name="network">Forwards the broadcasts of the whole network.</param>
     /// <param name="authentication">Signs and verifies for the whole network.</param>
     /// <param name="routed">Sends frames where there is no link.</param>
     /// <param name="random">The peer's source of randomness.</param>
@@ -32,7 +32,7 @@ internal sealed class ChannelExchange : IPeerFeature
         PeerSettings settings,
         ulong incarnation,
         Func<Contact> self,
-        Func<bool> expectsNetwork,
+        BroadcastRouter network,
         MessageAuthentication authentication,
         RoutedFrames routed,
         RandomSource random,
@@ -46,11 +46,12 @@ internal sealed class ChannelExchange : IPeerFeature
         _context = new ChannelContext(settings, incarnation, random, counters, scratch)
         {
             Self = self,
-            ExpectsNetwork = expectsNetwork,
+            ExpectsNetwork = () => network.Offline.ExpectsOthers,
             Authentication = authentication,
             Links = links,
             Rendezvous = new Rendezvous(self().Id, links, random, counters, CrowdOf),
         };
+        network.ShareChunkWindow(_context.ChunksInFlight);
     }
 
     public Instant NextDeadline => Instant.EarliestOf(_channels.NextDeadline, Links.NextDeadline, Rendezvous.NextDeadline);
