@@ -1,4 +1,6 @@
 using System.Runtime.Serialization;
+using System.Security.Cryptography;
+using System.Text;
 using Akka.Actor;
 using HyperToken.Actors;
 using HyperToken.Overlay.Broadcast;
@@ -18,14 +20,15 @@ internal sealed class Answering(HyperTokenPeer peer, ChannelSeat? channel)
         where TAnswer : notnull
     {
         ArgumentNullException.ThrowIfNull(handler);
-        return Register<TRequest>(type, async (request, stop) => await handler(request.Message, request.From, stop).ConfigureAwait(false));
+        return Register<TRequest>(
+            type, async (request, stop) => await handler(request.Message, AskerOf(request), stop).ConfigureAwait(false));
     }
 
     public IDisposable Add<TRequest, TAnswer>(string type, Func<TRequest, PeerId, TAnswer> handler)
         where TAnswer : notnull
     {
         ArgumentNullException.ThrowIfNull(handler);
-        return Register<TRequest>(type, (request, _) => Task.FromResult<object>(handler(request.Message, request.From)));
+        return Register<TRequest>(type, (request, _) => Task.FromResult<object>(handler(request.Message, AskerOf(request))));
     }
 
     public IDisposable Add<TRequest>(string type, IActorRef actor)
@@ -39,6 +42,11 @@ internal sealed class Answering(HyperTokenPeer peer, ChannelSeat? channel)
         ActorEnd.DisposeWith(actor, registration, registration.Ended);
         return registration;
     }
+
+    /// <summary>A page gets an id of its own. With that of its relay, it could pass for the application there.</summary>
+    private static PeerId AskerOf<TRequest>(Received<TRequest> request) => request.Body.ClientId is { } page
+        ? new PeerId(SHA256.HashData([.. "hypertoken page v1\0"u8, .. request.From.ToByteArray(), .. Encoding.UTF8.GetBytes(page)]))
+        : request.From;
 
     private RequestHandlers.Registration Register<TRequest>(string type, Func<Received<TRequest>, CancellationToken, Task<object>> handler)
     {

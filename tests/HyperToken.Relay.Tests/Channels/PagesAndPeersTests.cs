@@ -30,7 +30,7 @@ public sealed class PagesAndPeersTests : IAsyncLifetime
     {
         var peer = (isAtOwnRelay ? _relay : _other).Peer;
         await using var table = await peer.JoinChannelAsync(Table);
-        table.Answer<Move, string>("state", (move, _) => $"after {move.Card}");
+        table.Answer<Move, string>("state", (move, from) => from == _relay.Peer.Id ? "the relay's cards" : $"after {move.Card}");
         using var page = await _relay.SeatPageAsync();
 
         await page.BroadcastAsync(new { card = 7 });
