@@ -15,11 +15,9 @@ namespace HyperToken.Node.Relay;
 /// <param name="Rooms">Lists the rooms that the user may enter.</param>
 /// <param name="Publish">Lists the rooms and channels in which the user may broadcast.</param>
 /// <param name="Write">Lists the rooms in which the user may change the state.</param>
-internal sealed record JwtClaims(string User, string Rooms, string Publish, string Write)
+/// <param name="Channels">Lists the channels that the user may join. <c>*</c> matches every channel.</param>
+internal sealed record JwtClaims(string User, string Rooms, string Publish, string Write, string Channels)
 {
-    /// <summary>The claim that lists the channels which the user may join. <c>*</c> matches every channel.</summary>
-    private const string Channels = "channels";
-
     /// <summary>The right that <see cref="Publish"/> grants in channels, whose names are not normalized.</summary>
     private const string PublishInChannels = nameof(PublishInChannels);
 

@@ -48,12 +48,14 @@ internal sealed class JwtOptions
     private readonly Option<string?> _roomsClaim =
         ClaimOption("rooms", "lists the rooms that the user may enter, such as groups or app_metadata.rooms [default: rooms]");
     private readonly Option<string?> _publishClaim =
-        ClaimOption("publish", "lists the rooms in which the user may broadcast [default: publish]");
+        ClaimOption("publish", "lists the rooms and channels in which the user may broadcast [default: publish]");
     private readonly Option<string?> _writeClaim =
         ClaimOption("write", "lists the rooms in which the user may change the state [default: write]");
+    private readonly Option<string?> _channelsClaim =
+        ClaimOption("channels", "lists the channels that the user may join [default: channels]");
 
     public Option<string?>[] All =>
-        [_authority, _keyFile, _issuer, _audience, _clients, _tenants, _userClaim, _roomsClaim, _publishClaim, _writeClaim];
+        [_authority, _keyFile, _issuer, _audience, _clients, _tenants, _userClaim, _roomsClaim, _publishClaim, _writeClaim, _channelsClaim];
 
     /// <returns>Null if clients need no JWT.</returns>
     /// <exception cref="UsageException">The options name no source of keys, or two, or an authority but no application.</exception>
@@ -74,7 +76,8 @@ internal sealed class JwtOptions
             parsed.GetValue(_userClaim) ?? "sub",
             parsed.GetValue(_roomsClaim) ?? "rooms",
             parsed.GetValue(_publishClaim) ?? "publish",
-            parsed.GetValue(_writeClaim) ?? "write");
+            parsed.GetValue(_writeClaim) ?? "write",
+            parsed.GetValue(_channelsClaim) ?? "channels");
         var required = new JwtRequirements(
             parsed.GetValue(_issuer), parsed.GetValue(_audience), ReadIds(parsed, _clients), ReadIds(parsed, _tenants));
         if (authority is not null && !required.NamesApplication)
