@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace HyperToken.Simulation.Results;
 
 /// <summary>The cost and the reach of the broadcasts in channels.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ChannelFigures
 {
     /// <summary>The number of expected deliveries. A member is owed the others' broadcasts once its join has completed.</summary>
