@@ -59,7 +59,7 @@ internal sealed record ValidatorCounts(long Rejected, long Muted, long Undecided
     public static ValidatorCounts Of(PeerCounters counters)
     {
         return new ValidatorCounts(
-            Sum(ValidationOutcome.Rejected),
+            Sum(ValidationOutcome.Rejected, ValidationOutcome.Dropped),
             Sum(ValidationOutcome.Muted),
             Sum(ValidationOutcome.Ignored, ValidationOutcome.Failed, ValidationOutcome.TimedOut, ValidationOutcome.Overflow));
 

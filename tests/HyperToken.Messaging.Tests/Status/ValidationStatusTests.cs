@@ -58,7 +58,7 @@ public sealed class ValidationStatusTests
         foreach (var outcome in Enum.GetValues<ValidationOutcome>())
             counters.CountValidation(outcome);
 
-        Assert.Equal(new ValidatorCounts(Rejected: 1, Muted: 2, Undecided: 4), ValidatorCounts.Of(counters));
+        Assert.Equal(new ValidatorCounts(Rejected: 2, Muted: 1, Undecided: 4), ValidatorCounts.Of(counters));
     }
 
     private static ValidationStatus? SendAndRead(ValidationStatus? validation)
