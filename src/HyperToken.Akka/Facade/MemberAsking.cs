@@ -26,8 +26,11 @@ internal static class MemberAsking
         {
             var members = own is null
                 ? await ListAsync(seat, ended.Token).ConfigureAwait(false)
-                : new Queue<PeerId>([peer.Id, .. (await seat.ListMembersAsync(ended.Token).ConfigureAwait(false)).Members]);
-            return await AskInTurnAsync(members, Ask, seat.Name, ended.Token).ConfigureAwait(false);
+                : [peer.Id, .. (await seat.ListMembersAsync(ended.Token).ConfigureAwait(false)).Members];
+            if (members.Count == 0)
+                throw new RequestException(RequestFailure.NoRoute, $"No other member of the channel '{seat.Name}' was found.");
+
+            return await AskInTurnAsync(new Queue<PeerId>(members), Ask, seat.Name, ended.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
@@ -47,16 +50,31 @@ internal static class MemberAsking
             : peer.Requests.AskAsync(member, type, payload, limit, ended.Token, seat.Id, clientId);
     }
 
+    /// <summary>Returns other members, or none only if the peer is known to be alone.</summary>
+    public static async Task<IReadOnlyList<PeerId>> FindMembersAsync(HyperTokenPeer peer, ChannelSeat seat, CancellationToken stop)
+    {
+        var limit = PeerAsking.TimeoutOf(peer, timeout: null);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        ended.CancelAfter(limit);
+        try
+        {
+            return await ListAsync(seat, ended.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
+        {
+            throw new RequestException(
+                RequestFailure.TimedOut, $"This peer has not reached the channel '{seat.Name}' within {limit.TotalSeconds} s.");
+        }
+    }
+
     /// <summary>An empty list counts only if every participant has answered. Otherwise the next one may have a member.</summary>
-    private static async Task<Queue<PeerId>> ListAsync(ChannelSeat seat, CancellationToken stop)
+    private static async Task<IReadOnlyList<PeerId>> ListAsync(ChannelSeat seat, CancellationToken stop)
     {
         while (true)
         {
             var listed = await seat.ListMembersAsync(stop).ConfigureAwait(false);
-            if (listed.Members.Count > 0)
-                return new Queue<PeerId>(listed.Members);
-            if (!listed.IsPartial)
-                throw new RequestException(RequestFailure.NoRoute, $"No other member of the channel '{seat.Name}' was found.");
+            if (listed.Members.Count > 0 || !listed.IsPartial)
+                return listed.Members;
 
             await Task.Delay(FirstWait / 4, stop).ConfigureAwait(false);
         }

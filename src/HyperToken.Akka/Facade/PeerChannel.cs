@@ -108,8 +108,9 @@ public sealed class PeerChannel : IAsyncDisposable
     /// Looks for other members, and returns up to 64 of them in random order. That is all of them in a channel of up to 20, unless some
     /// cannot be reached now. A relay's pages are not among them.
     /// </summary>
-    public async Task<IReadOnlyList<PeerId>> GetMembersAsync(CancellationToken stop = default) =>
-        (await Seat.ListMembersAsync(stop).ConfigureAwait(false)).Members;
+    /// <exception cref="RequestException">Within <c>hypertoken.ask-timeout</c>, the peer could not tell whether it is alone.</exception>
+    public Task<IReadOnlyList<PeerId>> GetMembersAsync(CancellationToken stop = default) =>
+        MemberAsking.FindMembersAsync(_peer, Seat, stop);
 
     /// <summary>
     /// Asks any other member, and returns its answer. If that one fails, refuses or is silent for some seconds, the next is asked, so

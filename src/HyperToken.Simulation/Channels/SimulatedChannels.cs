@@ -15,6 +15,9 @@ internal sealed class SimulatedChannels
 {
     private static readonly PublishSettings Publishing = new();
 
+    /// <summary>A live peer also looks again while it cannot tell whether it is alone.</summary>
+    private static readonly TimeSpan ListingPause = TimeSpan.FromMilliseconds(500);
+
     private readonly SimulationWorld _world;
     private readonly Dictionary<ChannelId, SimulatedChannel> _channels;
     private readonly Dictionary<(int Peer, ChannelId Channel), SimulatedMember> _members;
@@ -56,8 +59,7 @@ internal sealed class SimulatedChannels
     public void ScheduleBroadcast(SimulatedMember member, int number, Instant at) =>
         Schedule(member, at, (peer, now) => Run(member, peer, now, (scope, turn) => Publish(member, number, now, scope, turn)));
 
-    public void ScheduleListing(SimulatedMember member, Instant at) =>
-        Schedule(member, at, (peer, now) => Run(member, peer, now, static (scope, turn) => scope.Role.ListMembers(turn)));
+    public void ScheduleListing(SimulatedMember member, Instant at) => Schedule(member, at, (peer, now) => List(member, peer, now));
 
     public void OnStarted(SimulatedPeer peer, Instant now)
     {
@@ -102,10 +104,13 @@ internal sealed class SimulatedChannels
             case ChannelLeft:
                 member.IsLeaving = false;
                 if (member.IsWanted)
-                    peer.CallLater((same, later) => Join(member, same, later));
+                    peer.CallLater(TimeSpan.Zero, (same, later) => Join(member, same, later));
                 break;
             case ChannelDelivery delivery:
                 OnDelivered(member, delivery.Body, now);
+                break;
+            case MembersListed { Members.Count: 0, IsPartial: true }:
+                peer.CallLater(ListingPause, (same, later) => List(member, same, later));
                 break;
             case MembersListed listed:
                 member.Listed = listed.Members;
@@ -126,6 +131,9 @@ internal sealed class SimulatedChannels
         member.Stay = new Stay(member.Peer, now, member.Channel.Publications.Length);
         peer.Run(turn => peer.Local!.Peer.Features.Channels.Join(member.Channel.Id, hasValidator: false, turn), now);
     }
+
+    private static void List(SimulatedMember member, SimulatedPeer peer, Instant now) =>
+        Run(member, peer, now, static (scope, turn) => scope.Role.ListMembers(turn));
 
     private static void Run(SimulatedMember member, SimulatedPeer peer, Instant now, Action<ChannelScope, Turn> input)
     {

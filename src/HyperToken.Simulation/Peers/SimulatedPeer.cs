@@ -158,8 +158,8 @@ internal sealed class SimulatedPeer : IPeerOutput
     public void Run(Action<Turn> call, Instant now) => _peer!.Run(call, _network.OwnTime(now));
 
     /// <summary>Lets the application react to a signal once the peer's step has ended.</summary>
-    public void CallLater(Action<SimulatedPeer, Instant> input) =>
-        _network.PostToSelf(_worker.Now + TimeSpan.FromMicroseconds(_world.Links.MinMicros), Index, new PeerCommand.Call(input));
+    public void CallLater(TimeSpan pause, Action<SimulatedPeer, Instant> input) =>
+        _network.PostToSelf(_worker.Now + pause + TimeSpan.FromMicroseconds(_world.Links.MinMicros), Index, new PeerCommand.Call(input));
 
     /// <summary>Runs the timers that are due.</summary>
     public void Advance(Instant now)

@@ -19,7 +19,7 @@ internal sealed class ChannelRun(ulong seed, CancellationToken stop)
     /// <summary>Long enough for the keep-alives to find crashed peers, and for leaves to find new supernodes.</summary>
     private static readonly TimeSpan RecoveryTime = TimeSpan.FromSeconds(120);
 
-    private static readonly TimeSpan ListingTime = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ListingTime = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan LeavingTime = TimeSpan.FromSeconds(90);
 
     private readonly RandomSource _random = new(seed ^ StatelessRandom.Salt("comings and goings"));

@@ -18,7 +18,10 @@ internal sealed class Rendezvous(
     public const int Keepers = 5;
 
     /// <summary>A hop is chosen among this many, so that a repeated visit gets around a dead or hostile peer.</summary>
-    public const int HopChoices = 3;
+    public const int HopChoices = Keepers;
+
+    /// <summary>A join takes only the nearest hops, which make its path shorter.</summary>
+    public const int NearestHops = 3;
 
     /// <summary>Other keepers hand over the rest, and participants renew their records.</summary>
     private const int MaxHandOvers = 256;
@@ -103,7 +106,7 @@ internal sealed class Rendezvous(
         if (visit is { IsCopy: false, Purpose: not VisitPurpose.HandOver } && crowdOf(channel) is { } crowd)
             Reply(channel, visit, ParticipantSample.Choose(crowd, visit.Participants[0].Id, visit.Filter, random), further: 0, turn);
         else
-            Route(channel, visit, new VisitPaths(First: random.Next(HopChoices), Count: 1), turn);
+            Route(channel, visit, new VisitPaths(random.Next(visit.Purpose == VisitPurpose.Join ? NearestHops : HopChoices), 1), turn);
     }
 
     /// <summary>Prefers open links.</summary>

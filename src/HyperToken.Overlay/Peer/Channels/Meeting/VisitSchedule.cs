@@ -10,6 +10,9 @@ internal sealed class VisitSchedule(ChannelContext context, Instant began)
 {
     private const int PauseGrowth = 4;
 
+    /// <summary>Further tries count as renewals, which take more different paths.</summary>
+    private const int JoinTries = 4;
+
     /// <summary>After a third of the network has crashed, one visit in three gets through.</summary>
     private const int QuickRetries = 24;
 
@@ -22,7 +25,7 @@ internal sealed class VisitSchedule(ChannelContext context, Instant began)
     private bool _isReserved;
     private int _unanswered;
     private int _repliesDue;
-    private int _nextPath = context.Random.Next(Rendezvous.HopChoices);
+    private int _nextPath = context.Random.Next(Rendezvous.NearestHops);
 
     public Instant NextDeadline { get; private set; } = began;
 
@@ -56,7 +59,7 @@ internal sealed class VisitSchedule(ChannelContext context, Instant began)
 
         _isReserved = false;
         NextDeadline = now + (++_unanswered <= QuickRetries ? ReplyTimeout : SlowRetryInterval);
-        return FirstReplyAt == Instant.Never ? VisitPurpose.Join : VisitPurpose.Renewal;
+        return FirstReplyAt == Instant.Never && _unanswered <= JoinTries ? VisitPurpose.Join : VisitPurpose.Renewal;
     }
 
     public void OnReply(int furtherReplies, Instant now)
