@@ -18,7 +18,8 @@ internal sealed class PublishVerb
         The command joins as a leaf, by default through {{PeerCommand.DefaultListen}}, and leaves when other peers have each message.
         It counts the peers that have a message, whether or not they subscribe to it.
         A message for a topic is a string, or with --type a JSON object. A durable topic must accept it, as from a member.
-        With --channel, it succeeds only if another member has each line. Its count includes the carriers, which stand in for leaves.
+        With --channel, it succeeds only if another member, or the supernode that carries the channel for one, has each line.
+        Its count includes these carriers.
 
         {{JoinOptions.Help}}
 

@@ -15,10 +15,12 @@ namespace HyperToken.Relay.Channels;
 /// <summary>Holds the relay's seats in its peer's channels, and tells the relay's actor each <see cref="ChannelReport"/>.</summary>
 /// <param name="peer">The relay's peer.</param>
 /// <param name="relay">The relay's actor, which alone calls this class.</param>
-/// <param name="backlog">Counts the broadcasts that the peer has yet to take.</param>
-internal sealed class ChannelSeats(HyperTokenPeer peer, IActorRef relay, RelayOutput backlog) : IChannelOutput
+internal sealed class ChannelSeats(HyperTokenPeer peer, IActorRef relay) : IChannelOutput
 {
     private readonly Dictionary<ulong, Task<ChannelSeat>> _seats = [];
+
+    /// <summary>For each seat, the end of its latest call that passes a broadcast to the peer.</summary>
+    private readonly Dictionary<ulong, Task> _submitted = [];
 
     public void Join(ulong seat, string name)
     {
@@ -29,6 +31,7 @@ internal sealed class ChannelSeats(HyperTokenPeer peer, IActorRef relay, RelayOu
 
     public void Leave(ulong seat)
     {
+        _submitted.Remove(seat);
         if (_seats.Remove(seat, out var joining))
             _ = LeaveAsync(joining);
     }
@@ -41,9 +44,9 @@ internal sealed class ChannelSeats(HyperTokenPeer peer, IActorRef relay, RelayOu
 
     public void Publish(ulong seat, ulong call, string clientId, ChannelContent content)
     {
-        // The relay stops reading from its clients while its backlog is full.
+        // The relay limits the broadcasts that wait.
         var publication = new PagePublication(call, content, this) { ClientId = clientId, OwnsPayload = true, WaitsIndefinitely = true };
-        _ = PublishAsync(_seats[seat].Result, call, publication);
+        _submitted[seat] = SubmitAfterAsync(_submitted.GetValueOrDefault(seat, Task.CompletedTask), _seats[seat].Result, call, publication);
     }
 
     public void Ask(ulong seat, ulong call, string clientId, ChannelContent content, TimeSpan timeout) =>
@@ -87,9 +90,15 @@ internal sealed class ChannelSeats(HyperTokenPeer peer, IActorRef relay, RelayOu
         }
     }
 
+    /// <summary>The application's validator of the channel may run in this call, so it must leave the relay's actor.</summary>
+    private async Task SubmitAfterAsync(Task earlier, ChannelSeat seat, ulong call, PagePublication publication)
+    {
+        await earlier.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        _ = PublishAsync(seat, call, publication);
+    }
+
     private async Task PublishAsync(ChannelSeat seat, ulong call, PagePublication publication)
     {
-        backlog.OnPublishStarted();
         try
         {
             await seat.PublishAsync(publication).ConfigureAwait(false);
@@ -99,8 +108,6 @@ internal sealed class ChannelSeats(HyperTokenPeer peer, IActorRef relay, RelayOu
             relay.Tell(new Status.Failure(failure), ActorRefs.NoSender);
             Report(new ChannelReport.CallFailed(call, ErrorOf(failure)));
         }
-
-        backlog.OnPublishCompleted();
     }
 
     private async Task AskAsync(ChannelSeat seat, ulong call, string clientId, ChannelContent content, TimeSpan timeout)
@@ -108,7 +115,7 @@ internal sealed class ChannelSeats(HyperTokenPeer peer, IActorRef relay, RelayOu
         try
         {
             var asking = MemberAsking.AskAsync<ReadOnlyMemory<byte>>(
-                peer, seat, content.Type, content.Json, timeout, CancellationToken.None, clientId);
+                peer, seat, content.Type, content.Json, timeout, seat.Left, clientId);
             Report(new ChannelReport.Answered(call, await asking.ConfigureAwait(false)));
         }
         catch (Exception failure)

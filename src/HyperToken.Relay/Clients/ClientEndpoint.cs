@@ -239,6 +239,7 @@ internal sealed class ClientEndpoint
                 _ => ForwardingRole.None,
             },
             User = authorizer.User,
+            RemovableUser = _shared.Settings.AuthorizeChannel is null ? "" : credentials.User,
             ExpiresAt = credentials.ExpiresAt,
             HasOfferedToken = OfferedCredentials.TokenOf(context.Request) is not null,
             RenewsToken = credentials.IsRenewable,

@@ -66,7 +66,7 @@ internal sealed class ConnectionBatcher
         var newcomers = new List<ClientConnection>();
         foreach (var connection in _arriving)
         {
-            if (_relay.RemovedUsers.Refuses(connection.Traits.User, now))
+            if (_relay.RemovedUsers.Refuses(connection.Traits.RemovableUser, now))
                 connection.Evict(EvictionReason.UserRemoved, now);
 
             var isOpen = connection is { ClosingReason: null, HasReadEnded: false };

@@ -24,7 +24,7 @@ internal sealed class RelayOutput : IRelayOutput
     {
         _peer = peer;
         _relay = relay;
-        Seats = new ChannelSeats(peer, relay, this);
+        Seats = new ChannelSeats(peer, relay);
     }
 
     public ChannelSeats Seats { get; }
@@ -37,7 +37,7 @@ internal sealed class RelayOutput : IRelayOutput
     /// <summary>Publishes a message. The relay's actor is notified only of a failure, or when back-pressure ends.</summary>
     public void Publish(string type, ReadOnlyMemory<byte> payload, string? clientId)
     {
-        OnPublishStarted();
+        Interlocked.Increment(ref _pending);
         _peer.Sender.Publish(new RelayPublication(type, payload, this) { ClientId = clientId, WaitsIndefinitely = true });
     }
 
@@ -54,10 +54,8 @@ internal sealed class RelayOutput : IRelayOutput
         return true;
     }
 
-    public void OnPublishStarted() => Interlocked.Increment(ref _pending);
-
     /// <summary>Counts a completed publication, on any thread. Wakes the relay's actor only when the back-pressure ends.</summary>
-    public void OnPublishCompleted()
+    private void OnPublishCompleted()
     {
         if (Interlocked.Decrement(ref _pending) == MaxPending - 1)
             _relay.Tell(CaughtUp.Instance, ActorRefs.NoSender);

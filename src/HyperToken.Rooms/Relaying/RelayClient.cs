@@ -176,6 +176,13 @@ internal sealed record ClientTraits
     /// <summary>The authenticated user, or empty.</summary>
     public string User { get; init; } = "";
 
+    /// <summary>The user to remove. It is known with only a check for channels too, though rooms then show none.</summary>
+    internal string RemovableUser
+    {
+        get => field is { Length: > 0 } ? field : User;
+        init;
+    } = "";
+
     /// <summary>When the client's token or cookie expires.</summary>
     public Instant ExpiresAt { get; init; } = Instant.Never;
 

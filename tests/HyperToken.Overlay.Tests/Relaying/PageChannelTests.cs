@@ -4,6 +4,7 @@ using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Tests.Support;
+using HyperToken.Overlay.Wire;
 using HyperToken.Rooms.Clients;
 using HyperToken.Rooms.Relaying;
 
@@ -208,6 +209,54 @@ public sealed class PageChannelTests
         _relay.Component.Receive(page.Client, token!.With(renewal), _relay.Now, _relay);
 
         Assert.Equal(eviction, page.Eviction);
+    }
+
+    [Fact]
+    public void A_sender_that_has_joined_again_keeps_its_order_and_a_skipped_number_holds_nothing_up()
+    {
+        var page = Join("poker");
+        var move = new EnvelopeBody(Laptop, Incarnation: 9, Sequence: 1, 0, "first stay", default);
+        var again = move with { Incarnation = 5 };
+        EnvelopeBody[] arrivals =
+        [
+            move,
+            again with { Type = "a" },
+            again with { Sequence = 4, Type = "c" },
+            again with { Sequence = 3, Type = InternalMessageTypes.Status },
+            again with { Sequence = 2, Type = "b" },
+        ];
+
+        Array.ForEach(arrivals, body => Report(new ChannelReport.Received(Peer.Seats["poker"], body)));
+
+        Assert.Equal(["first stay", "a", "b", "c"], FieldOf(FieldOf(TakeFrom(page), "message"), "type"));
+    }
+
+    [Fact]
+    public void A_full_channel_refuses_broadcasts_and_the_others_go_on()
+    {
+        var (player, other) = (Join("poker"), Join("chess"));
+        for (var i = 0; i <= ChannelRequests.MaxUnpublished; i++)
+            Send(player, "broadcast", "poker", """ "message":{"type":"move"} """);
+
+        Send(other, "broadcast", "chess", """ "message":{"type":"move"} """);
+
+        Assert.Equal(["busy"], FieldOf(TakeFrom(player), "code"));
+        Assert.Equal((ChannelRequests.MaxUnpublished + 1, other.Id), (Peer.Published.Count, Peer.Published[^1].ClientId));
+    }
+
+    [Fact]
+    public void Long_requests_are_limited_by_their_bytes()
+    {
+        var page = Join("poker");
+        var request = $$""" "message":{"type":"state","payload":"{{new string('a', ChannelRequests.MaxBytesOfOne / 2)}}"} """;
+
+        Send(page, "ask", "poker", request);
+        Send(page, "ask", "poker", request);
+        Report(new ChannelReport.Answered(Assert.Single(Peer.Asked).Call, default));
+        Send(page, "ask", "poker", request);
+
+        Assert.Equal(["busy", ""], FieldOf(TakeFrom(page), "code"));
+        Assert.Equal(2, Peer.Asked.Count);
     }
 
     [Fact]

@@ -79,6 +79,30 @@ public sealed class PagesAndPeersTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_validator_that_blocks_its_thread_holds_up_no_other_channel()
+    {
+        using var release = new ManualResetEventSlim();
+        var entered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var table = await _other.Peer.JoinChannelAsync(Table, (_, _) =>
+        {
+            entered.SetResult();
+            release.Wait(Poll.Timeout, CancellationToken.None);
+            return new(MessageVerdict.Accept);
+        });
+        using var player = await _other.SeatPageAsync();
+        using var other = await _other.OpenPageAsync();
+
+        var blocked = player.BroadcastAsync("ace");
+        await entered.Task.WaitAsync(Poll.Timeout);
+        await other.JoinAsync("chess");
+
+        Assert.Equal("", (await other.BroadcastAsync("e4", "chess")).Field("code"));
+        Assert.False(blocked.IsCompleted);
+        release.Set();
+        await blocked;
+    }
+
+    [Fact]
     public async Task The_validator_of_the_relay_s_own_peer_judges_a_page_s_broadcast_before_any_page_gets_it()
     {
         using var page = await _relay.SeatPageAsync();

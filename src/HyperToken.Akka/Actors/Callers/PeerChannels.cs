@@ -40,7 +40,11 @@ internal sealed class PeerChannels(ChannelSetup setup, PeerRequester requester, 
 
     private Task<ChannelSeat> JoinAsync(string name, SeatKind kind, IRecipient? recipient, CancellationToken stop)
     {
-        var seat = new ChannelSeat(Require(name), kind, requester, Refusal) { Subscribers = new(setup.Subscribers) };
+        var seat = new ChannelSeat(Require(name), kind, requester, Refusal)
+        {
+            Subscribers = new(setup.Subscribers),
+            OnSkipped = kind == SeatKind.Relay ? skipped => recipient!.Deliver(skipped, hops: 1) : null,
+        };
         if (recipient is not null)
             seat.Subscribers.Add(recipient);
 

@@ -5,6 +5,7 @@ using HyperToken.Overlay.Broadcast.Validation;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Peer.Channels;
+using HyperToken.Overlay.Wire;
 using HyperToken.Peers;
 using HyperToken.Runtime;
 
@@ -149,9 +150,12 @@ internal sealed class ChannelHost : IPeerProtocol
 
     public void Deliver(EnvelopeBody body, int hops, ChannelSeat? except = null)
     {
+        var isForApplication = InternalMessageTypes.IsForApplication(body.Type, body.ClientId);
         foreach (var seat in Seats)
         {
-            if (seat != except)
+            if (!isForApplication)
+                seat.OnSkipped?.Invoke(body);
+            else if (seat != except)
                 seat.Subscribers.Deliver(body, hops);
         }
 
@@ -176,6 +180,13 @@ internal sealed class ChannelHost : IPeerProtocol
         }
 
         Seats.ForEach(seat => seat.Subscribers.Flush());
+    }
+
+    /// <summary>Takes the placeholder of a message that the validator has declined.</summary>
+    bool IPeerProtocol.OnDelivered(in DeliveredMessage delivery)
+    {
+        Deliver(delivery.Message, delivery.Hops);
+        return true;
     }
 
     /// <summary>Only notes the message's number for <see cref="IPeerProtocol.OnOwnBroadcast"/>.</summary>

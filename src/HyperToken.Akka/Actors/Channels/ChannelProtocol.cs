@@ -283,6 +283,9 @@ internal sealed class ChannelProtocol(ChannelSetup setup) : IPeerProtocol
 
     private void Observe(ChannelDelivery delivery)
     {
+        if (!InternalMessageTypes.IsForApplication(delivery.Body.Type, delivery.Body.ClientId))
+            return;
+
         setup.Observer?.Delivered(delivery.Body, delivery.Hops);
         if (BroadcastTraces.IsEnabled)
             BroadcastTraces.RecordReceive(delivery.Body, delivery.Hops, _peer.Publishing.PeerName);

@@ -35,6 +35,9 @@ internal sealed class ChannelSeat(string name, SeatKind kind, PeerRequester requ
     /// <summary>Get the channel's messages and the reports of losses. For the peer's actor alone, once the join has begun.</summary>
     public required Subscribers Subscribers { get; init; }
 
+    /// <summary>Gets the messages that only take a number of their origin, if this seat restores the order.</summary>
+    public Action<EnvelopeBody>? OnSkipped { get; init; }
+
     public TaskCompletionSource Joined { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Is cancelled when the seat begins to leave.</summary>

@@ -27,10 +27,13 @@ internal sealed class ChannelOutput(ChannelId channel, ChannelLinks links) : IPe
         if (body.Type == InternalMessageTypes.Status)
             Network.Signal(new ChannelStatusAsked(channel, body, hops, IsMember: HasApplication));
 
-        if (!HasApplication || !InternalMessageTypes.IsForApplication(body.Type, body.ClientId))
+        if (!HasApplication)
             return;
 
-        Delivered++;
+        // The host needs the others too, because they take numbers for which a relay would wait.
+        if (InternalMessageTypes.IsForApplication(body.Type, body.ClientId))
+            Delivered++;
+
         Network.Signal(new ChannelDelivery(channel, body, hops));
     }
 

@@ -15,7 +15,8 @@ export class Duplicates {
   beginConnection() { this.#before = new Map(this.#highest); }
 
   isNew(stream, number) {
-    if (number <= this.#before.get(stream))
+    // An operator's line from the relay's own peer has no number.
+    if (number > 0 && number <= this.#before.get(stream))
       return false;
 
     const highest = Math.max(number, this.#highest.get(stream) ?? 0);

@@ -57,7 +57,8 @@ internal sealed class RemovedUsers(
         if (known is not null && (known.At, known.RefuseUntil).CompareTo((removal.At, removal.RefuseUntil)) >= 0)
             return;
 
-        foreach (var client in clients.All.Where(client => client.Traits is { IsInProcess: false } traits && traits.User == removal.User))
+        foreach (var client in clients.All.Where(client => client.Traits is { IsInProcess: false } traits
+            && traits.RemovableUser == removal.User))
             evictions.Add(client, EvictionReason.UserRemoved, now);
 
         if (known is not null || TryMakeSpace(now))

@@ -10,9 +10,19 @@ internal sealed class ChannelRequests(RelaySettings settings, PageChannelList ch
     /// <summary>The maximum number of requests to members that all pages together can have in flight.</summary>
     public const int MaxAsks = 1024;
 
+    /// <summary>The maximum number of broadcasts that wait for room in one channel. A full one must not hold up the whole relay.</summary>
+    public const int MaxUnpublished = 1024;
+
+    /// <summary>The maximum length of the broadcasts that wait in one channel, and that of one page's requests in flight.</summary>
+    public const int MaxBytesOfOne = 16 << 20;
+
+    /// <summary>The same for all channels and pages together. A short message may still pass, unless others of its kind wait.</summary>
+    private const int MaxBytes = 64 << 20, ShortBytes = 4 << 10;
+
     private readonly ChannelAdmission _admission = new(settings, channels, counters);
     private readonly Dictionary<ulong, Call> _broadcasts = [];
     private readonly Dictionary<ulong, Call> _asks = [];
+    private long _bytes;
 
     /// <summary>Returns false if the message is no request about a channel. For clients without the module, none is.</summary>
     public bool TryHandle(RelayClient client, ClientMessage message, RelayTurn turn)
@@ -158,29 +168,51 @@ internal sealed class ChannelRequests(RelaySettings settings, PageChannelList ch
         }
     }
 
+    private bool HasRoom(long usedBytes, int length) =>
+        (usedBytes == 0 || usedBytes + length <= MaxBytesOfOne)
+        && (_bytes == 0 || _bytes + length <= MaxBytes || usedBytes + length <= ShortBytes);
+
+    private void RefuseAsBusy(RelayClient client, ChannelRequest request, string reason)
+    {
+        counters.OverLimit++;
+        Refuse(client, request.Call, new ChannelError(ChannelErrorCode.Busy, reason));
+    }
+
     private void Publish(ChannelMembership membership, ChannelRequest request, RelayTurn turn)
     {
+        var channel = membership.Channel;
+        var length = request.Content!.Json.Length;
+        if (channel.Unpublished >= MaxUnpublished || !HasRoom(channel.UnpublishedBytes, length))
+        {
+            RefuseAsBusy(membership.Client, request, "Too many broadcasts wait for room in this channel. Broadcast again later.");
+            return;
+        }
+
         var call = channels.NextNumber();
         counters.Broadcasts++;
-        membership.Channel.Unpublished++;
-        _broadcasts.Add(call, new Call(membership.Client, membership.Channel, request.Call));
-        turn.Output.Channels.Publish(membership.Channel.Seat, call, membership.Client.Id, request.Content!);
+        channel.Unpublished++;
+        channel.UnpublishedBytes += length;
+        _bytes += length;
+        _broadcasts.Add(call, new Call(membership.Client, channel, request.Call, length));
+        turn.Output.Channels.Publish(channel.Seat, call, membership.Client.Id, request.Content);
     }
 
     private void Ask(ChannelMembership membership, ChannelRequest request, RelayTurn turn)
     {
         var client = membership.Client;
-        if (client.Channels!.Asks >= ClientChannels.MaxAsks || _asks.Count >= MaxAsks)
+        var length = request.Content!.Json.Length;
+        if (client.Channels!.Asks >= ClientChannels.MaxAsks || _asks.Count >= MaxAsks || !HasRoom(client.Channels.AskedBytes, length))
         {
-            counters.OverLimit++;
-            Refuse(client, request.Call, new ChannelError(ChannelErrorCode.Busy, "Too many requests are in flight. Ask again later."));
+            RefuseAsBusy(client, request, "Too many requests are in flight. Ask again later.");
             return;
         }
 
         var call = channels.NextNumber();
         client.Channels.Asks++;
-        _asks.Add(call, new Call(client, membership.Channel, request.Call));
-        turn.Output.Channels.Ask(membership.Channel.Seat, call, client.Id, request.Content!, request.Timeout);
+        client.Channels.AskedBytes += length;
+        _bytes += length;
+        _asks.Add(call, new Call(client, membership.Channel, request.Call, length));
+        turn.Output.Channels.Ask(membership.Channel.Seat, call, client.Id, request.Content, request.Timeout);
     }
 
     private Call? Finish(ulong number)
@@ -188,18 +220,22 @@ internal sealed class ChannelRequests(RelaySettings settings, PageChannelList ch
         if (_asks.Remove(number, out var call))
         {
             call.Client.Channels!.Asks--;
+            call.Client.Channels.AskedBytes -= call.Bytes;
         }
         else if (_broadcasts.Remove(number, out call))
         {
             call.Channel.Unpublished--;
+            call.Channel.UnpublishedBytes -= call.Bytes;
             channels.LeaveIfUnused(call.Channel);
         }
 
+        _bytes -= call?.Bytes ?? 0;
         return call;
     }
 
     /// <param name="Client">The page.</param>
     /// <param name="Channel">The channel.</param>
     /// <param name="Number">The number that the page has given its request.</param>
-    private sealed record Call(RelayClient Client, PageChannel Channel, double Number);
+    /// <param name="Bytes">The length of its message.</param>
+    private sealed record Call(RelayClient Client, PageChannel Channel, double Number, int Bytes);
 }

@@ -18,6 +18,8 @@ internal sealed class ClientChannels(int maxChannels)
     /// <summary>The number of requests to members that are in flight.</summary>
     public int Asks { get; set; }
 
+    public long AskedBytes { get; set; }
+
     public bool TryChargeJoin(Instant now) => _joins.TryTake(now);
 
     /// <summary>Whether a new token grants the same rights in all of the page's channels.</summary>

@@ -1,7 +1,9 @@
+using System.Runtime.Intrinsics;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Ordering;
 using HyperToken.Overlay.Relaying;
+using HyperToken.Overlay.Wire;
 using HyperToken.Rooms.Clients;
 
 namespace HyperToken.Rooms.Relaying;
@@ -29,6 +31,8 @@ internal sealed class PageChannel(string name, ulong seat, PeerId self, RelaySet
     /// <summary>The number of the pages' broadcasts that the peer has yet to take. Leaving would lose them.</summary>
     public int Unpublished { get; set; }
 
+    public long UnpublishedBytes { get; set; }
+
     public bool IsUnused => IsJoined && Pages.Count == 0 && Unpublished == 0;
 
     public Instant NextDeadline => _order.NextDeadline;
@@ -39,7 +43,7 @@ internal sealed class PageChannel(string name, ulong seat, PeerId self, RelaySet
         if (body.Origin == self)
             Deliver(body);
         else
-            _order.Add(body.Origin, body.Incarnation, body.Sequence, body, now, Deliver);
+            _order.Add(SenderOf(body), body.Incarnation, body.Sequence, body, now, Deliver);
     }
 
     public void Advance(Instant now) => _order.Advance(now, Deliver);
@@ -54,8 +58,19 @@ internal sealed class PageChannel(string name, ulong seat, PeerId self, RelaySet
         }
     }
 
+    /// <summary>Each join of an origin counts as a sender of its own, because its incarnations in a channel do not grow.</summary>
+    private static PeerId SenderOf(EnvelopeBody body)
+    {
+        var stream = StreamId.Of(body.Origin, body.Incarnation);
+        return new PeerId(Vector256.Create(stream.High, stream.Low, 0, 0));
+    }
+
     private void Deliver(EnvelopeBody body)
     {
+        // It has only filled a gap in its origin's numbers.
+        if (!InternalMessageTypes.IsForApplication(body.Type, body.ClientId))
+            return;
+
         if (body.ClientId is not { } client)
             Send(ChannelNotices.FromPeer(name, body));
         else if (ClientId.TryReadHome(client, out var home) && home == body.Origin.Prefix
