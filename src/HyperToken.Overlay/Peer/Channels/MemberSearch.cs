@@ -70,8 +70,14 @@ internal sealed class MemberSearch(ChannelId channel, ChannelMembership membersh
 
     public void Advance(Turn turn)
     {
-        if (NextDeadline <= turn.Now)
-            End(turn);
+        if (turn.Now < NextDeadline)
+            return;
+
+        // In a silent channel, nothing else would find out that a participant has died.
+        foreach (var entry in turn.Neighbours.Table.Entries.Where(entry => _awaited.Contains(entry.Contact.Id)))
+            turn.Signal(new ContactSuspected(entry.Contact));
+
+        End(turn);
     }
 
     /// <summary>Answers the askers with the members so far.</summary>
