@@ -28,7 +28,6 @@ internal sealed class ChannelContext(
     public PeerSettings Settings { get; } = settings with
     {
         DelaysAcks = false,
-        KnowsWhoIsLeft = settings.KnowsWhoIsLeft,
         StoresBroadcasts = false,
         Kademlia = new KademliaSettings
         {
