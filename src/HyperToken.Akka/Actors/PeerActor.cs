@@ -158,7 +158,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         _signals = new SignalRouter(
             _peer, _children, _links, endpoint, _requestHandler, _publisher, _claims, validation, memory, settings.Peer.Broadcast,
             _blueprint.Clock, observer, this, limitLog, _log);
-        _protocols.OnPeerStarted(new PeerPort(_peer, _publisher, _publishing));
+        _protocols.OnPeerStarted(new PeerPort(_peer, _publisher, _publishing, observer));
         if (_blueprint.Settings.Peer.ChecksReachability)
         {
             _machine = new MachineWatcher(Self, _log);

@@ -79,11 +79,7 @@ internal sealed class PeerBlueprint
 
     public ulong RandomSeed { get; init; }
 
-    public IPeerObserver? Observer
-    {
-        get => Channels.Setup.Observer;
-        init => Channels.Setup.Observer = value;
-    }
+    public IPeerObserver? Observer { get; init; }
 
     /// <inheritdoc cref="PeerOptions.Disposal"/>
     public Func<Task>? Disposal { get; init; }

@@ -1,5 +1,6 @@
 using HyperToken.Actors;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Peer.Channels;
 
 namespace HyperToken.Facade;
 
@@ -67,16 +68,15 @@ internal static class MemberAsking
         }
     }
 
-    /// <summary>An empty list counts only if every participant has answered. Otherwise the next one may have a member.</summary>
     private static async Task<IReadOnlyList<PeerId>> ListAsync(ChannelSeat seat, CancellationToken stop)
     {
         while (true)
         {
             var listed = await seat.ListMembersAsync(stop).ConfigureAwait(false);
-            if (listed.Members.Count > 0 || !listed.IsPartial)
+            if (!listed.IsInconclusive)
                 return listed.Members;
 
-            await Task.Delay(FirstWait / 4, stop).ConfigureAwait(false);
+            await Task.Delay(MembersListed.RetryPause, stop).ConfigureAwait(false);
         }
     }
 

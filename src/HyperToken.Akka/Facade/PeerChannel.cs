@@ -159,13 +159,15 @@ public sealed class PeerChannel : IAsyncDisposable
     public IDisposable Answer<TRequest>(string type, IActorRef actor) => Answering.Add<TRequest>(type, actor);
 
     /// <summary>
-    /// Leaves the channel, and ends its readers and handlers. The task completes when other peers have this one's last broadcasts. It
-    /// logs a warning if they make no progress for ten seconds.
+    /// Leaves the channel, and ends its readers and handlers. The task completes when other peers have this one's last broadcasts, or
+    /// when these have made no progress for ten seconds.
     /// </summary>
-    public Task LeaveAsync() => Seat.LeaveAsync();
+    /// <returns>The number of broadcasts that this peer has given up, because no other peer has acknowledged them.</returns>
+    /// <exception cref="PeerUnavailableException">The peer has stopped first.</exception>
+    public async Task<int> LeaveAsync() => await Seat.LeaveAsync().ConfigureAwait(false) ?? throw Seat.RefusalIfLeft()!;
 
-    /// <summary>Calls <see cref="LeaveAsync"/>.</summary>
-    public ValueTask DisposeAsync() => new(LeaveAsync());
+    /// <summary>Leaves as <see cref="LeaveAsync"/> does, and never throws.</summary>
+    public ValueTask DisposeAsync() => Seat.DisposeAsync();
 
     private Answering Answering => Seat.RefusalIfLeft() is { } refusal ? throw refusal : new(_peer, Seat);
 

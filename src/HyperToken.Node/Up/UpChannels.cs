@@ -38,7 +38,7 @@ internal sealed class UpChannels(UpNetwork network)
         foreach (var peer in network.Choose(MembersOf(name), count))
         {
             _joined[name].Remove(peer, out var channel);
-            await channel!.LeaveAsync().WaitAsync(stop);
+            await channel!.DisposeAsync().AsTask().WaitAsync(stop);
         }
     }
 }

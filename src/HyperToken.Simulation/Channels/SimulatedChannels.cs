@@ -15,9 +15,6 @@ internal sealed class SimulatedChannels
 {
     private static readonly PublishSettings Publishing = new();
 
-    /// <summary>A live peer also looks again while it cannot tell whether it is alone.</summary>
-    private static readonly TimeSpan ListingPause = TimeSpan.FromMilliseconds(500);
-
     private readonly SimulationWorld _world;
     private readonly Dictionary<ChannelId, SimulatedChannel> _channels;
     private readonly Dictionary<(int Peer, ChannelId Channel), SimulatedMember> _members;
@@ -109,8 +106,8 @@ internal sealed class SimulatedChannels
             case ChannelDelivery delivery:
                 OnDelivered(member, delivery.Body, now);
                 break;
-            case MembersListed { Members.Count: 0, IsPartial: true }:
-                peer.CallLater(ListingPause, (same, later) => List(member, same, later));
+            case MembersListed { IsInconclusive: true }:
+                peer.CallLater(MembersListed.RetryPause, (same, later) => List(member, same, later));
                 break;
             case MembersListed listed:
                 member.Listed = listed.Members;

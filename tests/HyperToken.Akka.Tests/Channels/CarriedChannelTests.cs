@@ -51,6 +51,21 @@ public sealed class CarriedChannelTests() : RoleTestKit("hypertoken.channels.max
         Assert.Contains("max-carried-per-leaf", refusal.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_leaf_that_is_cut_off_should_learn_how_many_messages_its_leave_has_given_up()
+    {
+        var (supernodes, leaves) = await StartAsync();
+        var table = await leaves.JoinAllAsync("poker");
+        await leaves[1].KillAsync();
+        await Task.WhenAll(supernodes.Select(peer => peer.KillAsync()));
+
+        await table[0].BroadcastAsync("move", 1);
+        await table[0].BroadcastAsync("move", 2);
+
+        Assert.Equal(2, await table[0].LeaveAsync());
+        await Assert.ThrowsAsync<PeerUnavailableException>(table[1].LeaveAsync);
+    }
+
     private async Task<(HyperTokenPeer[] Supernodes, HyperTokenPeer[] Leaves)> StartAsync()
     {
         var peers = new HyperTokenPeer[5];

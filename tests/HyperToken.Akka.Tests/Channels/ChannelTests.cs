@@ -62,7 +62,7 @@ public sealed class ChannelTests : FaultTestKit
         for (var i = 0; i < Count; i++)
             await table[0].BroadcastAsync("number", i);
         await table[0].BroadcastAsync("file", large);
-        await table[0].LeaveAsync();
+        Assert.Equal(0, await table[0].LeaveAsync());
 
         Assert.All(await numbers, read => Assert.Equal(Enumerable.Range(0, Count), read.Order()));
         Assert.All(await files, read => Assert.Equal(large, read[0]));

@@ -15,9 +15,7 @@ internal sealed class ChannelLosses(ChannelSetup setup)
             case BroadcastsLost lost:
                 Warn($"has missed {lost.Count} of the broadcasts of {lost.Origin?.ShortId ?? "an unknown peer"}", channel);
                 return new MessagesMissed(lost.Origin, lost.First, lost.Last, lost.Count);
-
-            // A peer without a signed contact knows only the peers of its process, which have slept with it.
-            case AbsenceNoticed absence when absence.IsWitnessed || setup.Self.IsSigned:
+            case AbsenceNoticed absence when absence.MayHaveCostMessages(setup.Self):
                 Warn("may have missed broadcasts", channel);
                 var origin = setup.Clock.TimeOrigin;
                 return new MessagesPossiblyMissed((absence.Since ?? channel.Scope!.BeganAt).ToDate(origin), absence.Until.ToDate(origin));

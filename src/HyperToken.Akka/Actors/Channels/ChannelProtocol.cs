@@ -8,7 +8,6 @@ using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Peer.Channels;
 using HyperToken.Overlay.Wire;
-using HyperToken.Runtime;
 
 namespace HyperToken.Actors;
 
@@ -198,7 +197,7 @@ internal sealed class ChannelProtocol(ChannelSetup setup) : IPeerProtocol
     {
         var host = seat.Host;
         if (host?.Seats.Contains(seat) != true || RemoveSeat(host, seat))
-            caller.Tell(PeerRequests.Done.Instance);
+            caller.Tell(new ChannelLeft(seat.Id, Unconfirmed: 0));
         else
             _leaving[seat.Id] = (host, caller);
     }
@@ -232,7 +231,7 @@ internal sealed class ChannelProtocol(ChannelSetup setup) : IPeerProtocol
                 _peer.Publishing.PeerName, leaving.Host.Name.ReplaceLineEndings(" "), unconfirmed);
         }
 
-        leaving.Caller.Tell(PeerRequests.Done.Instance);
+        leaving.Caller.Tell(new ChannelLeft(channel, unconfirmed));
     }
 
     private void OnListMembers(ChannelSeat seat, IActorRef caller)
@@ -286,7 +285,7 @@ internal sealed class ChannelProtocol(ChannelSetup setup) : IPeerProtocol
         if (!InternalMessageTypes.IsForApplication(delivery.Body.Type, delivery.Body.ClientId))
             return;
 
-        setup.Observer?.Delivered(delivery.Body, delivery.Hops);
+        _peer.Observer?.Delivered(delivery.Body, delivery.Hops);
         if (BroadcastTraces.IsEnabled)
             BroadcastTraces.RecordReceive(delivery.Body, delivery.Hops, _peer.Publishing.PeerName);
     }

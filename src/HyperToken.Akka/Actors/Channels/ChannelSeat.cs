@@ -19,7 +19,7 @@ internal sealed class ChannelSeat(string name, SeatKind kind, PeerRequester requ
     private readonly CancellationTokenSource _left = new();
     private readonly Lock _lock = new();
     private volatile ChannelHost? _host;
-    private Task? _leaving;
+    private Task<int?>? _leaving;
 
     public string Name => name;
 
@@ -80,7 +80,8 @@ internal sealed class ChannelSeat(string name, SeatKind kind, PeerRequester requ
     }
 
     /// <summary>Completes when other peers have this peer's last messages, or make no progress with them.</summary>
-    public Task LeaveAsync()
+    /// <returns>The number of messages that were given up, or null if the peer has stopped first.</returns>
+    public Task<int?> LeaveAsync()
     {
         lock (_lock)
             return _leaving ??= LeaveOnceAsync();
@@ -93,12 +94,13 @@ internal sealed class ChannelSeat(string name, SeatKind kind, PeerRequester requ
         : Left.IsCancellationRequested ? new ObjectDisposedException(objectName: null, $"This peer has left the channel '{name}'.")
         : null;
 
-    private async Task LeaveOnceAsync()
+    private async Task<int?> LeaveOnceAsync()
     {
         _left.Cancel();
-        Task leaving = requester.AskAsync<PeerRequests.Done>(new ChannelProtocol.Leave(this), Timeout.InfiniteTimeSpan);
+        var leaving = requester.AskAsync<ChannelLeft>(new ChannelProtocol.Leave(this), Timeout.InfiniteTimeSpan);
 
         // A peer that has stopped or crashed is in the channel no longer.
-        await leaving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ((Task)leaving).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return leaving.IsCompletedSuccessfully ? leaving.Result.Unconfirmed : null;
     }
 }

@@ -16,6 +16,4 @@ internal sealed record ChannelSetup(
     PeerRuntime Runtime, Contact Self, HyperTokenSettings Settings, Subscribers Subscribers, PublishQueue Publications)
 {
     public PeerClock Clock => Runtime.Clock;
-
-    public IPeerObserver? Observer { get; set; }
 }

@@ -157,8 +157,7 @@ internal sealed class SignalRouter(
                     $"A message of {peer.Self.Id.ShortId} was too long for {refused.By.ShortId}, or for a peer behind it. That peer's "
                     + $"hypertoken.broadcast.max-payload is below this one's {MaxPayloadBytes} bytes. Set the same value on all peers.");
                 break;
-            // A peer without a signed contact knows only the peers of its process, which have slept with it.
-            case AbsenceNoticed absence when absence.IsWitnessed || peer.Self.IsSigned:
+            case AbsenceNoticed absence when absence.MayHaveCostMessages(peer.Self):
                 Report(absence);
                 break;
             // Without roles, every peer forwards already. It only takes the role to accept a leaf, or on its way to become one.

@@ -5,12 +5,13 @@ using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Peer.Channels;
 using HyperToken.Overlay.Wire;
+using HyperToken.Runtime;
 using HyperToken.Transport;
 
 namespace HyperToken.Actors;
 
 /// <summary>What an <see cref="IPeerProtocol"/> may do with one incarnation of its peer's actor, inside that actor.</summary>
-internal sealed class PeerPort(PeerComponent peer, Publisher publisher, PublisherSetup setup)
+internal sealed class PeerPort(PeerComponent peer, Publisher publisher, PublisherSetup setup, IPeerObserver? observer)
 {
     private readonly LinkBook _links = setup.Links;
     private readonly IPeerOutput _output = setup.Output;
@@ -32,6 +33,8 @@ internal sealed class PeerPort(PeerComponent peer, Publisher publisher, Publishe
     public int IncomingRequests => peer.Features.Requests.IncomingCount;
 
     public PublisherSetup Publishing => setup;
+
+    public IPeerObserver? Observer => observer;
 
     public ChannelExchange Channels => peer.Features.Channels;
 

@@ -30,6 +30,12 @@ internal sealed record ChannelStatusAsked(ChannelId Channel, EnvelopeBody Body, 
 /// <inheritdoc cref="MemberListFrame"/>
 internal sealed record MembersListed(ChannelId Channel, IReadOnlyList<PeerId> Members, bool IsPartial) : ChannelSignal(Channel)
 {
+    /// <summary>The pause before an inconclusive search is repeated.</summary>
+    public static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>An empty list counts only if every participant has answered. Otherwise a silent one may have a member.</summary>
+    public bool IsInconclusive => Members.Count == 0 && IsPartial;
+
     /// <summary>Whether this peer is a leaf whose carrier has joined too, if only for a relay's pages.</summary>
     public bool IsCarrierMember { get; init; }
 }

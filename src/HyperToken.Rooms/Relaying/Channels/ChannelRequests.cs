@@ -92,7 +92,7 @@ internal sealed class ChannelRequests(RelaySettings settings, PageChannelList ch
     private static void Refuse(RelayClient client, double call, ChannelError error) =>
         client.Send(ChannelNotices.Failure(call, error), Urgency.Certain);
 
-    private static void ConfirmJoin(ChannelMembership membership) =>
+    private static void ConfirmJoin(PageMembership membership) =>
         membership.Client.Send(ChannelNotices.Joined(membership.JoinCall, membership.MayPublish), Urgency.Certain);
 
     /// <summary>The relay's other pages get a broadcast only now, because a validator at the relay's own peer may refuse it.</summary>
@@ -108,7 +108,7 @@ internal sealed class ChannelRequests(RelaySettings settings, PageChannelList ch
         Refuse(client, request.Call, new ChannelError(ChannelErrorCode.Invalid, reason));
     }
 
-    private void Join(RelayClient client, ChannelRequest request, RoomPermit? permit, ChannelMembership? membership, RelayTurn turn)
+    private void Join(RelayClient client, ChannelRequest request, RoomPermit? permit, PageMembership? membership, RelayTurn turn)
     {
         if (_admission.TryAdmit(client, request.Name, permit, turn.Now) is { } refusal)
         {
@@ -124,7 +124,7 @@ internal sealed class ChannelRequests(RelaySettings settings, PageChannelList ch
             ConfirmJoin(membership);
     }
 
-    private void Leave(ChannelMembership? membership)
+    private void Leave(PageMembership? membership)
     {
         if (membership is not null)
             channels.Remove(membership);
@@ -150,7 +150,7 @@ internal sealed class ChannelRequests(RelaySettings settings, PageChannelList ch
         channels.Close(channel, turn);
     }
 
-    private void Broadcast(ChannelMembership membership, ChannelRequest request, ClientMessage message, RelayTurn turn)
+    private void Broadcast(PageMembership membership, ChannelRequest request, ClientMessage message, RelayTurn turn)
     {
         var client = membership.Client;
         if (!membership.MayPublish)
@@ -178,7 +178,7 @@ internal sealed class ChannelRequests(RelaySettings settings, PageChannelList ch
         Refuse(client, request.Call, new ChannelError(ChannelErrorCode.Busy, reason));
     }
 
-    private void Publish(ChannelMembership membership, ChannelRequest request, RelayTurn turn)
+    private void Publish(PageMembership membership, ChannelRequest request, RelayTurn turn)
     {
         var channel = membership.Channel;
         var length = request.Content!.Json.Length;
@@ -197,7 +197,7 @@ internal sealed class ChannelRequests(RelaySettings settings, PageChannelList ch
         turn.Output.Channels.Publish(channel.Seat, call, membership.Client.Id, request.Content);
     }
 
-    private void Ask(ChannelMembership membership, ChannelRequest request, RelayTurn turn)
+    private void Ask(PageMembership membership, ChannelRequest request, RelayTurn turn)
     {
         var client = membership.Client;
         var length = request.Content!.Json.Length;

@@ -13,7 +13,7 @@ internal sealed class ClientChannels(int maxChannels)
 
     private TokenBucket _joins = new(2 * maxChannels, JoinInterval);
 
-    public Dictionary<string, ChannelMembership> ByName { get; } = [];
+    public Dictionary<string, PageMembership> ByName { get; } = [];
 
     /// <summary>The number of requests to members that are in flight.</summary>
     public int Asks { get; set; }

@@ -26,7 +26,7 @@ internal sealed class PageChannel(string name, ulong seat, PeerId self, RelaySet
     public bool IsJoined { get; set; }
 
     /// <summary>The pages, including those that wait for the relay's join.</summary>
-    public HashSet<ChannelMembership> Pages { get; } = [];
+    public HashSet<PageMembership> Pages { get; } = [];
 
     /// <summary>The number of the pages' broadcasts that the peer has yet to take. Leaving would lose them.</summary>
     public int Unpublished { get; set; }
@@ -82,7 +82,7 @@ internal sealed class PageChannel(string name, ulong seat, PeerId self, RelaySet
 }
 
 /// <summary>One page in one channel. It lasts no longer than the page's connection.</summary>
-internal sealed class ChannelMembership(RelayClient client, PageChannel channel)
+internal sealed class PageMembership(RelayClient client, PageChannel channel)
 {
     public RelayClient Client => client;
 

@@ -28,15 +28,15 @@ internal sealed class PageChannelList(PeerId self, RelaySettings settings, Func<
     }
 
     /// <summary>Adds a page to a channel, and joins that if it is the first.</summary>
-    public ChannelMembership Add(RelayClient client, string name, RelayTurn turn)
+    public PageMembership Add(RelayClient client, string name, RelayTurn turn)
     {
-        var membership = new ChannelMembership(client, Find(name) ?? Open(name, turn));
+        var membership = new PageMembership(client, Find(name) ?? Open(name, turn));
         membership.Channel.Pages.Add(membership);
         client.Channels!.ByName.Add(name, membership);
         return membership;
     }
 
-    public void Remove(ChannelMembership membership)
+    public void Remove(PageMembership membership)
     {
         membership.Client.Channels!.ByName.Remove(membership.Channel.Name);
         membership.Channel.Pages.Remove(membership);

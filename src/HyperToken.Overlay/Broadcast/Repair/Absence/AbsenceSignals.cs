@@ -1,3 +1,4 @@
+using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 
 namespace HyperToken.Overlay.Broadcast.Repair;
@@ -12,4 +13,8 @@ internal sealed record PeerWoke(TimeSpan Slept) : PeerSignal;
 /// <param name="Since">When that began. If it is null, it began at some time after the previous such signal, or after the start.</param>
 /// <param name="Until">When the peer was in contact again.</param>
 /// <param name="IsWitnessed">Whether a neighbour has named such a broadcast.</param>
-internal sealed record AbsenceNoticed(Instant? Since, Instant Until, bool IsWitnessed) : PeerSignal;
+internal sealed record AbsenceNoticed(Instant? Since, Instant Until, bool IsWitnessed) : PeerSignal
+{
+    /// <summary>A peer without a signed contact knows only the peers of its process, which have slept with it.</summary>
+    public bool MayHaveCostMessages(Contact self) => IsWitnessed || self.IsSigned;
+}
