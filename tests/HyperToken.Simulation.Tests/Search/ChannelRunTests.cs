@@ -15,4 +15,9 @@ public sealed class ChannelRunTests
         // The runs must reach what they check.
         Assert.Contains(runs, run => run.Figures!.LatencyMs?.Max > 1_000);
     }
+
+    /// <summary>In this run, a member leaves and joins again while digests are on their way to it.</summary>
+    [Fact]
+    public void A_member_that_comes_back_at_once_should_not_be_forgotten() =>
+        Assert.Empty(new ChannelRun(seed: 183, CancellationToken.None).Run());
 }

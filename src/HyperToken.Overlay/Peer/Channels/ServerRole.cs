@@ -16,17 +16,22 @@ internal sealed class ServerRole : IChannelRole
     /// <summary>Keepers and participants that are silent for this long after the first reply do not hold up a join.</summary>
     private static readonly TimeSpan SettlingTime = TimeSpan.FromSeconds(1.5);
 
+    /// <summary>Frames that others have sent before this peer's last goodbye arrive within this time, even over full lines.</summary>
+    private static readonly TimeSpan StaleFrameTime = TimeSpan.FromSeconds(30);
+
     private readonly ChannelScope _scope;
     private readonly ChannelContext _context;
     private readonly VisitSchedule _visits;
     private readonly MemberSearch _search;
     private readonly List<Contact> _leaves = [];
+    private readonly Instant _beganAt;
     private Instant _mergeAt = Instant.Never;
 
     public ServerRole(ChannelScope scope, ChannelContext context, Turn turn)
     {
         _scope = scope;
         _context = context;
+        _beganAt = turn.Now;
         _visits = new VisitSchedule(context, turn.Now);
         _search = new MemberSearch(scope.Id, scope.Membership, context.Random);
         Participants = new Participants(turn.Neighbours.Table.Self, context);
@@ -94,6 +99,11 @@ internal sealed class ServerRole : IChannelRole
 
         // A peer that takes no part declines a payload, and says goodbye.
         var isNew = frame is not (DeclineFrame or GoodbyeFrame) && Participants.OnHeard(from, turn);
+
+        // The frame may be meant for an earlier stay, whose goodbye makes its sender forget this peer.
+        if (isNew && frame is not GreetingFrame && turn.Now < _beganAt + StaleFrameTime)
+            Participants.Greet(from, turn);
+
         switch (frame)
         {
             case GreetingFrame greeting:

@@ -137,6 +137,17 @@ internal sealed class Participants(PeerId self, ChannelContext context)
         _ignoredUntil.Add(id, now + IgnoreFor);
     }
 
+    public void Greet(Contact contact, Turn turn, int tries = 1)
+    {
+        if (_greetings.IsOpen(contact.Id))
+            return;
+
+        var isReunion = _table.Dormant.Contains(contact.Id);
+        Instant? sentAt = tries == 1 && turn.Neighbours.HasLink(contact.Id) ? turn.Now : null;
+        _greetings.Add(new OpenGreeting(contact, turn.Now + ReplyTimeout, tries, isReunion, sentAt));
+        turn.Send(contact, new GreetingFrame(Filter(turn.Now), isReunion));
+    }
+
     public void GreetNearest(int count, Turn turn) => Array.ForEach(Table.Closest(self, count), contact => Greet(contact, turn));
 
     /// <summary>Greets one participant that was given up, which may have been cut off and know nothing of it.</summary>
@@ -187,17 +198,6 @@ internal sealed class Participants(PeerId self, ChannelContext context)
             Greet(candidate, turn);
             saturated = null;
         }
-    }
-
-    private void Greet(Contact contact, Turn turn, int tries = 1)
-    {
-        if (_greetings.IsOpen(contact.Id))
-            return;
-
-        var isReunion = _table.Dormant.Contains(contact.Id);
-        Instant? sentAt = tries == 1 && turn.Neighbours.HasLink(contact.Id) ? turn.Now : null;
-        _greetings.Add(new OpenGreeting(contact, turn.Now + ReplyTimeout, tries, isReunion, sentAt));
-        turn.Send(contact, new GreetingFrame(Filter(turn.Now), isReunion));
     }
 
     private void Evict(Contact contact, bool hasLeft, Turn turn)
