@@ -156,8 +156,8 @@ internal sealed class MessageFetcher
 
     /// <summary>
     /// Whether a digest entry predates this peer's start. If so, the peer fetches only messages after the first that it has from the
-    /// stream. An entry that spans the start counts only if the peer has a message of its stream: otherwise the peer would fetch nothing,
-    /// not even the messages from after its start.
+    /// stream. An entry that spans the start counts only if the peer has one of its messages, or an earlier one: otherwise the peer would
+    /// fetch nothing of it, not even the messages from after its start.
     /// </summary>
     private bool PredatesStart(Instant startedAt, in StreamRanges stream, Instant receivedAt)
     {
@@ -169,7 +169,8 @@ internal sealed class MessageFetcher
 
         // NewestAgeMillis is 0 if all messages are within MinAgeSpread of the oldest, so the newest predates the start too.
         var newest = receivedAt - TimeSpan.FromMilliseconds(stream.NewestAgeMillis);
-        return stream.NewestAgeMillis == 0 || newest < startedAt || _memory.Knows(stream.Stream);
+        return stream.NewestAgeMillis == 0 || newest < startedAt
+            || (stream.Ranges is [.., var last] && _memory.FirstReceivedOf(stream.Stream) <= last.Last);
     }
 
     /// <summary>Requests the missing messages of a digest that were not requested yet, up to the limit.</summary>

@@ -230,7 +230,7 @@ public sealed class MessageMemoryTests
         for (var origin = 2; origin <= 9; origin++)
             Hold(memory, Message(origin, 1), 10_000, out _);
 
-        Assert.False(memory.Knows(stream));
+        Assert.Null(memory.FirstReceivedOf(stream));
         Assert.True(memory.TryNextMissing(stream, 1, 9, onlyLater: true, out var missing));
         Assert.Equal(new(4, 9), missing);
         Assert.Equal(MemoryVerdict.Known, Hold(memory, Message(1, 3), 10_000, out _));

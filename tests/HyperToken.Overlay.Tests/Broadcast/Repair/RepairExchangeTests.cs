@@ -273,6 +273,19 @@ public sealed class RepairExchangeTests : RepairTestKit
     }
 
     [Fact]
+    public void A_message_published_after_the_start_should_be_fetched_though_a_later_one_has_come_first()
+    {
+        var side = new Side();
+        side.Exchange.OnStarted(_now);
+        Pass(TimeSpan.FromSeconds(17));
+        Hold(side, Message(1, 3));
+
+        side.Exchange.OnDigest(Other, Digest(Offer(1, 20_000, (1, 2)) with { NewestAgeMillis = 16_000 }), Turn);
+
+        Assert.Single(_output.TakeSent<FetchFrame>());
+    }
+
+    [Fact]
     public void Messages_older_than_the_peer_should_be_fetched_if_they_follow_the_first_one_received_of_their_stream()
     {
         var side = new Side();

@@ -228,8 +228,9 @@ internal sealed class MessageMemory
 
     internal LossDetector WatchLosses() => Losses ??= new LossDetector(this);
 
-    /// <summary>Whether any message of a stream was received.</summary>
-    internal bool Knows(in StreamId stream) => _streams.Find(stream) >= 0;
+    /// <summary>Returns the lowest number that was received of a stream, or null if there is none.</summary>
+    internal ulong? FirstReceivedOf(in StreamId stream) =>
+        _streams.Find(stream) is >= 0 and var index ? _streams[index].Received.RangeAt(0).First : null;
 
     /// <summary>Whether a message was received. Very old messages may have been forgotten.</summary>
     internal bool HasReceived(in StreamId stream, ulong sequence) =>
