@@ -324,6 +324,8 @@ public sealed class SupernodeComponent
             _supernode.Heartbeat(turn);
         if (_own.Phase != RolePhase.Supernode)
             _leaf.SeekSupernodes(turn);
+        else if (HasRoles)
+            _supernode.InviteIfNearlyFull(turn);
         if (Role != PeerRole.Leaf)
             return;
 

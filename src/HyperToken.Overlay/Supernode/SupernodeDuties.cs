@@ -141,7 +141,7 @@ internal sealed class SupernodeDuties(
         var census = Census();
         var shortage = census.Shortage(settings);
         if (ShouldInvite(census, shortage))
-            Invite(isUrgent: shortage > census.Supernodes || census.Leaves > NearlyFull * settings.MaxLeaves, turn.Output);
+            Invite(isUrgent: shortage > census.Supernodes || AreNearlyFull(census), turn.Output);
 
         if (settings.IsPermanent)
             return false;
@@ -149,6 +149,14 @@ internal sealed class SupernodeDuties(
         var isSurplus = _stepDown.ShouldStepDown(census, -shortage, own.Score, turn.Now, random);
         var isTooSlow = _stepDown.UpdateAndCheckTooSlow(own, directory.Fresh.Select(known => known.Score), turn.Now);
         return (isSurplus || isTooSlow) && directory.Count > 0;
+    }
+
+    /// <summary>Invites a leaf between two evaluations if the supernodes are nearly full, because new leaves would wait for room.</summary>
+    public void InviteIfNearlyFull(Turn turn)
+    {
+        if (settings.EvaluationInterval > settings.HeartbeatInterval && Census() is var census && AreNearlyFull(census)
+            && ShouldInvite(census, census.Shortage(settings)))
+            Invite(isUrgent: true, turn.Output);
     }
 
     /// <summary>Becomes a leaf, and refers this peer's leaves to other supernodes.</summary>
@@ -186,6 +194,8 @@ internal sealed class SupernodeDuties(
                 turn.Signal(new LinkUnwanted(contact));
         }
     }
+
+    private bool AreNearlyFull(SupernodeCensus census) => census.Leaves > NearlyFull * settings.MaxLeaves;
 
     private bool IsWorthMovingTo(SupernodeLoad other) =>
         LeafBalance.IsWorthMoving(from: Leaves.PrimaryCount + Leaves.StandbyCount, to: other.PrimaryLeaves + other.StandbyLeaves);
