@@ -10,7 +10,7 @@ namespace HyperToken.Overlay.Peer.Channels.Meeting;
 internal sealed class KeptParticipants(PeerId self, PeerCounters counters)
 {
     /// <summary>Three renewals; see <see cref="VisitSchedule"/>.</summary>
-    public static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(46);
+    public static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(91);
 
     private const int MaxChannels = 16_384;
     private const long MaxBytes = 16 << 20;

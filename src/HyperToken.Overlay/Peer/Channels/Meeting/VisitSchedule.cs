@@ -17,7 +17,7 @@ internal sealed class VisitSchedule(ChannelContext context, Instant began)
     private const int QuickRetries = 24;
 
     private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(4);
-    private static readonly TimeSpan RenewalInterval = TimeSpan.FromMinutes(15);
+    private static readonly TimeSpan RenewalInterval = TimeSpan.FromMinutes(30);
     private static readonly TimeSpan ReplyTimeout = TimeSpan.FromSeconds(1.5);
     private static readonly TimeSpan SlowRetryInterval = TimeSpan.FromSeconds(30);
 
