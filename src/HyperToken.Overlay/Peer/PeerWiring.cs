@@ -57,6 +57,7 @@ internal static class PeerWiring
         // A peer finds the address at which its neighbours can dial it. If there is none, it becomes a leaf.
         DialBackWanted or LocalAddressLost => PeerPart.Links,
         DialBackEnded or DialBackReceived or MachineChanged => PeerPart.Peer,
+        ReachabilityInDoubt => PeerPart.Role,
         AddressFound or ReachabilityMeasured => PeerPart.Peer | PeerPart.Role | PeerPart.Links,
 
         JoinCompleted => PeerPart.Peer | PeerPart.Role | PeerPart.Application,

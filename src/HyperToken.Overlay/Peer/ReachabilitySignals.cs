@@ -31,6 +31,9 @@ internal sealed record AddressFound(string Address, bool IsProvisional) : PeerSi
 /// <summary>The machine has lost the IP address that the links use, so the owner of the links has to close them.</summary>
 internal sealed record LocalAddressLost : PeerSignal;
 
+/// <summary>The peer has asked others to dial it, and has no verdict yet. Busy witnesses can withhold that for minutes.</summary>
+internal sealed record ReachabilityInDoubt : PeerSignal;
+
 /// <summary>Other peers have tried to dial this one. The signal repeats with every check.</summary>
 /// <param name="Reachability">What follows from their answers.</param>
 /// <param name="Witnesses">The peers that have failed to dial it, and that it can dial. They are ready to accept it as a leaf.</param>

@@ -195,6 +195,8 @@ internal sealed class ReachabilityCheck(OwnAddress address, RandomSource random)
     {
         var request = new DialBackFrame(++_lastRequest, dialled, needsNonce ? random.NextBits() | 1 : 0);
         _round = new DialBackRound(request, [.. witnesses], [.. siteMates], turn);
+        if (_verdict is null && _round.Witnesses.Count > 0 && StrategyPlans.HasRoles(CurrentStrategy()))
+            turn.Signal(new ReachabilityInDoubt());
     }
 
     private void EndRound(DialBackRound round, Turn turn)

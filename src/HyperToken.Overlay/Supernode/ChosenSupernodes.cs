@@ -62,6 +62,9 @@ internal sealed class ChosenSupernodes
     /// <summary>The leaf's own score, and whether it could become a supernode.</summary>
     public (float Score, bool IsEligible) OwnRating { get; set; }
 
+    /// <summary>If so, the leaf tells its supernodes half of its score, so that they promote a dialable leaf first.</summary>
+    public bool MayBeUndialable { get; set; }
+
     /// <summary>Whether a supernode has accepted the leaf as a primary leaf.</summary>
     public bool HasPrimary => _primary is not null;
 
@@ -106,7 +109,7 @@ internal sealed class ChosenSupernodes
     public void RegisterWith(Contact contact, Turn turn)
     {
         if (Find(contact.Id) is null)
-            turn.Send(contact, CreateRegisterFrame(isPrimary: true));
+            turn.Send(contact, new RegisterFrame(IsPrimary: true, OwnRating.Score, OwnRating.IsEligible));
     }
 
     /// <summary>
@@ -319,8 +322,6 @@ internal sealed class ChosenSupernodes
     private bool HasCapacity(SupernodeDirectory.Entry known, Instant now) =>
         known.FullUntil <= now && (known.PrimaryLeaves < _settings.MaxLeaves || now - known.UpdatedAt >= FullExpiry);
 
-    private RegisterFrame CreateRegisterFrame(bool isPrimary) => new(isPrimary, OwnRating.Score, OwnRating.IsEligible);
-
     /// <summary>
     /// Returns the time until the next heartbeat, with jitter, so that the leaves of a supernode do not stay synchronised. A standby that
     /// gets fewer heartbeats normally has its turn before its longer delay ends. A supernode keeps a leaf for three intervals, so even
@@ -352,7 +353,7 @@ internal sealed class ChosenSupernodes
     private void SendRegister(Attachment attachment, bool isPrimary, Turn turn)
     {
         attachment.OnRequestSent(isPrimary, turn.Now, turn.Now + _timeout.Current);
-        turn.Send(attachment.Contact, CreateRegisterFrame(isPrimary));
+        turn.Send(attachment.Contact, new RegisterFrame(isPrimary, OwnRating.Score / (MayBeUndialable ? 2 : 1), OwnRating.IsEligible));
     }
 
     private void MakePrimary(Attachment attachment, Turn turn)

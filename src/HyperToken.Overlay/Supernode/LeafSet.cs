@@ -113,12 +113,16 @@ internal sealed class LeafSet
     /// </summary>
     /// <param name="isUrgent">Whether to ignore the minimum requirements.</param>
     /// <param name="region">This supernode's region.</param>
+    /// <param name="hidden">Knows the leaves that are probably behind NAT, which come last.</param>
     /// <param name="random">The peer's source of randomness.</param>
-    public Leaf? BestToPromote(bool isUrgent, RegionId region, RandomSource random)
+    public Leaf? BestToPromote(bool isUrgent, RegionId region, HiddenPeers hidden, RandomSource random)
     {
         // With regions, standby leaves are candidates too; otherwise a region with many supernodes would keep gaining more. A primary leaf
         // from another region has priority, because its region has no supernode with capacity.
         var candidates = All.Where(leaf => (leaf.IsPrimary || region.IsSet) && leaf.Contact.IsDialable && (isUrgent || leaf.IsEligible));
+        if (candidates.Any(leaf => !hidden.Includes(leaf.Contact)))
+            candidates = candidates.Where(leaf => !hidden.Includes(leaf.Contact));
+
         var foreign = candidates.Where(leaf => leaf is { IsPrimary: true, Contact.Region.IsSet: true } && region.IsForeign(leaf.Contact));
         Leaf? best = null;
         var ties = 0;

@@ -139,9 +139,13 @@ public sealed class SupernodeComponent
             case AddressFound found when found.Outdates(Self):
                 _own.MoveTo(found.Address, output);
                 break;
+            case ReachabilityInDoubt:
+                _leaf.Supernodes.MayBeUndialable = true;
+                break;
             case ReachabilityMeasured measured:
                 _own.IsUndialable = measured.Reachability == OwnReachability.Leaf;
                 _hidden.HasFailedDialBacks = measured.Reachability != OwnReachability.Dialable;
+                _leaf.Supernodes.MayBeUndialable = _hidden.HasFailedDialBacks;
                 if (_own.IsUndialable)
                     _directory.AddUnlessKnown(measured.Witnesses.Where(witness => witness.Mode == ContactMode.Server), now);
                 break;

@@ -254,7 +254,7 @@ internal sealed class SupernodeDuties(
 
     private void Invite(bool isUrgent, IPeerOutput output)
     {
-        if (Leaves.BestToPromote(isUrgent, neighbours.Region, random) is { } best)
+        if (Leaves.BestToPromote(isUrgent, neighbours.Region, hidden, random) is { } best)
             output.Send(best.Contact, new InviteFrame(isUrgent));
     }
 
@@ -283,7 +283,10 @@ internal sealed class SupernodeDuties(
     {
         var table = neighbours.Table;
         var announcement = Announcement();
-        for (var i = 0; i < GossipFanOut && table.Count > 0; i++)
+
+        // Leaves would be referred to a supernode that they cannot dial, and its room would hide that the others are full.
+        var isOutOfReach = hidden.HasFailedDialBacks && Leaves.PrimaryCount == 0 && table.Count >= settings.MinSupernodes;
+        for (var i = 0; i < GossipFanOut && table.Count > 0 && !isOutOfReach; i++)
             output.Send(DrawFromTable(), announcement);
 
         // With so few supernodes, this may be an island of leaves that have lost all their supernodes at once. Try former

@@ -9,6 +9,7 @@ public sealed class LeafSetTests
 {
     private static readonly SupernodeSettings Settings =
         new() { MaxLeaves = 3, MaxStandbyLeaves = 2, HeartbeatInterval = TimeSpan.FromSeconds(2) };
+    private static readonly HiddenPeers Hidden = new(new OwnRole(Ids.Peer(100)));
     private readonly LeafSet _leaves = new(Settings);
 
     [Fact]
@@ -84,15 +85,15 @@ public sealed class LeafSetTests
     [Fact]
     public void The_best_primary_leaf_should_be_the_one_to_become_a_supernode_and_of_equals_any()
     {
-        Assert.Null(_leaves.BestToPromote(isUrgent: true, region: default, new RandomSource(1)));
+        Assert.Null(_leaves.BestToPromote(isUrgent: true, region: default, Hidden, new RandomSource(1)));
         Register(0, isPrimary: true, score: 0.9f, isEligible: false);
         Register(1, isPrimary: true, score: 0.8f);
         Register(2, isPrimary: true, score: 0.8f);
         Register(3, isPrimary: false, score: 1);
         var random = new RandomSource(1);
-        Assert.Equal(Ids.Peer(0).Id, _leaves.BestToPromote(isUrgent: true, region: default, random)!.Contact.Id);
+        Assert.Equal(Ids.Peer(0).Id, _leaves.BestToPromote(isUrgent: true, region: default, Hidden, random)!.Contact.Id);
         var chosen = Enumerable.Range(0, 100)
-            .Select(_ => _leaves.BestToPromote(isUrgent: false, region: default, random)!.Contact.Id)
+            .Select(_ => _leaves.BestToPromote(isUrgent: false, region: default, Hidden, random)!.Contact.Id)
             .ToHashSet();
         Assert.Equal([Ids.Peer(1).Id, Ids.Peer(2).Id], chosen.ToHashSet());
     }
@@ -102,7 +103,18 @@ public sealed class LeafSetTests
     {
         var undialable = new Contact(Ids.Of(0), Contact.NoAddress, ContactMode.Leaf);
         _leaves.Register(undialable, new RegisterFrame(IsPrimary: true, 1, IsEligible: true), At(0));
-        Assert.Null(_leaves.BestToPromote(isUrgent: true, region: default, new RandomSource(1)));
+        Assert.Null(_leaves.BestToPromote(isUrgent: true, region: default, Hidden, new RandomSource(1)));
+    }
+
+    [Fact]
+    public void A_leaf_behind_NAT_should_be_promoted_only_if_there_is_no_other()
+    {
+        var hidden = Ids.Peer(0).With(new SiteId(7));
+        _leaves.Register(hidden, new RegisterFrame(IsPrimary: true, 1, IsEligible: true), At(0));
+        Assert.Equal(hidden.Id, _leaves.BestToPromote(isUrgent: true, region: default, Hidden, new RandomSource(1))!.Contact.Id);
+
+        Register(1, isPrimary: true, score: 0.1f);
+        Assert.Equal(Ids.Peer(1).Id, _leaves.BestToPromote(isUrgent: true, region: default, Hidden, new RandomSource(1))!.Contact.Id);
     }
 
     private (RegisterOutcome Outcome, bool IsNew) Register(

@@ -25,6 +25,21 @@ public sealed class InternetTests
         Assert.InRange(result.CopiesPerPeer!.Value, 1, 1.05);
     }
 
+    /// <summary>The few supernodes cannot dial all newcomers back, so most leaves do not know yet that they are behind NAT.</summary>
+    [Fact]
+    [Trait("Category", "Slow")]
+    public void A_rush_of_peers_behind_NAT_should_get_supernodes_that_it_can_dial()
+    {
+        var options = Live with { Peers = 2_500, Nat = 0.8, Topology = Topology.Supernode, StandardSupernodes = true };
+        var world = new SimulationRun(options, progress: null, default).World;
+        ProtocolBuild.Schedule(world);
+
+        var end = world.Loop.Now + TimeSpan.FromSeconds(180);
+        world.Loop.RunUntil(() => world.Loop.Now >= end);
+
+        Assert.DoesNotContain(world.Peers, peer => peer.PendingOperations > 0);
+    }
+
     [Fact]
     public void A_count_should_be_true_before_and_while_peers_behind_NAT_become_leaves()
     {
