@@ -163,8 +163,8 @@ public sealed class PeerChannel : IAsyncDisposable
     /// when these have made no progress for ten seconds.
     /// </summary>
     /// <returns>The number of broadcasts that this peer has given up, because no other peer has acknowledged them.</returns>
-    /// <exception cref="PeerUnavailableException">The peer has stopped first.</exception>
-    public async Task<int> LeaveAsync() => await Seat.LeaveAsync().ConfigureAwait(false) ?? throw Seat.RefusalIfLeft()!;
+    /// <exception cref="PeerUnavailableException">The peer has stopped or crashed first.</exception>
+    public Task<int> LeaveAsync() => Seat.LeaveAsync();
 
     /// <summary>Leaves as <see cref="LeaveAsync"/> does, and never throws.</summary>
     public ValueTask DisposeAsync() => Seat.DisposeAsync();

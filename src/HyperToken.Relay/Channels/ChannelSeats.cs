@@ -57,7 +57,7 @@ internal sealed class ChannelSeats(HyperTokenPeer peer, IActorRef relay) : IChan
     {
         await ((Task)joining).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (joining.IsCompletedSuccessfully)
-            await joining.Result.LeaveAsync().ConfigureAwait(false);
+            await joining.Result.DisposeAsync().ConfigureAwait(false);
     }
 
     /// <summary>The texts of other exceptions may quote the application's own, so only the log gets them.</summary>

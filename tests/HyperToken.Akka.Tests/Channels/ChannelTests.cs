@@ -1,5 +1,8 @@
+using Akka.Actor;
 using Akka.Streams;
 using Akka.Streams.Dsl;
+using HyperToken.Actors;
+using HyperToken.Runtime;
 using HyperToken.Tests.Faults;
 
 namespace HyperToken.Tests.Channels;
@@ -134,6 +137,21 @@ public sealed class ChannelTests : FaultTestKit
 
         Assert.Equal(2, (await ExpectMsgAsync<Received<int>>(WaitTimeout)).Message);
         Assert.Equal(3, await table[2].NextAsync<int>("reply"));
+    }
+
+    [Fact]
+    public async Task A_crash_while_leaving_should_fail_the_leave_with_its_cause_and_not_the_disposal()
+    {
+        var requester = new PeerRequester(default, TestActor, WaitTimeout, CancellationToken.None);
+        var seat = new ChannelSeat("poker", SeatKind.Application, requester, () => null) { Subscribers = new() };
+        var crash = new PeerUnavailableException("The peer crashed.");
+
+        var leaving = seat.LeaveAsync();
+        await ExpectMsgAsync<ChannelProtocol.Leave>();
+        LastSender.Tell(new Status.Failure(crash));
+
+        Assert.Same(crash, await Assert.ThrowsAsync<PeerUnavailableException>(() => leaving));
+        await seat.DisposeAsync();
     }
 
     [Fact]

@@ -70,7 +70,7 @@ internal sealed class PeerChannels(ChannelSetup setup, PeerRequester requester, 
         }
         catch
         {
-            _ = seat.LeaveAsync();
+            _ = seat.DisposeAsync().AsTask();
             throw;
         }
 

@@ -143,7 +143,7 @@ internal sealed class ChannelProtocol(ChannelSetup setup) : IPeerProtocol
             host.Queue.Close(reason);
             host.Stop(new PeerUnavailableException(reason));
             host.Seats.ForEach(seat => seat.Subscribers.End());
-            host.Seats.ForEach(seat => _ = seat.LeaveAsync());
+            host.Seats.ForEach(seat => _ = seat.DisposeAsync().AsTask());
         }
     }
 

@@ -19,7 +19,7 @@ internal sealed class ChannelSeat(string name, SeatKind kind, PeerRequester requ
     private readonly CancellationTokenSource _left = new();
     private readonly Lock _lock = new();
     private volatile ChannelHost? _host;
-    private Task<int?>? _leaving;
+    private Task<int>? _leaving;
 
     public string Name => name;
 
@@ -80,27 +80,26 @@ internal sealed class ChannelSeat(string name, SeatKind kind, PeerRequester requ
     }
 
     /// <summary>Completes when other peers have this peer's last messages, or make no progress with them.</summary>
-    /// <returns>The number of messages that were given up, or null if the peer has stopped first.</returns>
-    public Task<int?> LeaveAsync()
+    /// <returns>The number of messages that were given up.</returns>
+    /// <exception cref="PeerUnavailableException">The peer has stopped or crashed first.</exception>
+    public Task<int> LeaveAsync()
     {
         lock (_lock)
             return _leaving ??= LeaveOnceAsync();
     }
 
-    public ValueTask DisposeAsync() => new(LeaveAsync());
+    /// <summary>Leaves, and never throws: a peer that has stopped is in the channel no longer.</summary>
+    public async ValueTask DisposeAsync() => await ((Task)LeaveAsync()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     public Exception? RefusalIfLeft() =>
         requester.Stopped.IsCancellationRequested ? requester.StoppedException()
         : Left.IsCancellationRequested ? new ObjectDisposedException(objectName: null, $"This peer has left the channel '{name}'.")
         : null;
 
-    private async Task<int?> LeaveOnceAsync()
+    private async Task<int> LeaveOnceAsync()
     {
         _left.Cancel();
-        var leaving = requester.AskAsync<ChannelLeft>(new ChannelProtocol.Leave(this), Timeout.InfiniteTimeSpan);
-
-        // A peer that has stopped or crashed is in the channel no longer.
-        await ((Task)leaving).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return leaving.IsCompletedSuccessfully ? leaving.Result.Unconfirmed : null;
+        var left = await requester.AskAsync<ChannelLeft>(new ChannelProtocol.Leave(this), Timeout.InfiniteTimeSpan).ConfigureAwait(false);
+        return left.Unconfirmed;
     }
 }
