@@ -186,7 +186,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
     public void OnFrame(Contact from, in SimulatedEvent item)
     {
         _links?.Find(from.Id)?.LastUsed = item.Time;
-        if (item.OpensLink)
+        if (item.OpensLink && !HasJustOpened(from, item.Time))
             OnOpened(LinkedContactOf(item), item.Time);
         else if (item.Content is HelloFrame && _peer!.Peer.Neighbours.HasLink(from.Id))
             _peer.Peer.Neighbours.OnLinkOpened(from);
@@ -281,6 +281,14 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
         if (_links is not null)
             TrackLink(contact, now, openAt: now);
     }
+
+    /// <summary>
+    /// Each frame that has waited for a dial says that it opens the link. A peer that answers a new link with many frames would multiply
+    /// them without end, if it heard of the link that often.
+    /// </summary>
+    private readonly bool HasJustOpened(Contact contact, Instant now) =>
+        world.Options.DialCost && _links!.Find(contact.Id) is { } link && now - link.OpenAt < TimeSpan.FromSeconds(1)
+        && _peer!.Peer.Neighbours.HasLink(contact.Id);
 
     private readonly LinkOpened Opened(Contact contact) =>
         new(contact) { RoundTrip = world.Options.DialCost ? world.Links.RoundTrip(index, world.Directory.IndexOf(contact.Id)) : null };
