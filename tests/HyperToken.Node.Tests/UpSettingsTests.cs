@@ -1,5 +1,6 @@
 using HyperToken.Configuration;
 using HyperToken.Links;
+using HyperToken.Node.Configuration;
 using HyperToken.Node.Logs;
 using HyperToken.Node.Up;
 using HyperToken.Overlay.Strategy;
@@ -115,6 +116,15 @@ public sealed class UpSettingsTests
         var settings = Read(hocon, strategy: "supernode", preset: preset);
         Assert.Equal(expected, settings.SupernodePreset);
         Assert.Equal(SupernodePreset.Named(expected).Settings, settings.Peer.Supernode);
+    }
+
+    [Fact]
+    public void Other_verbs_should_run_with_the_timing_of_the_library()
+    {
+        var settings = HyperTokenSettings.Create(ActorSystemConfig.Read(path: null));
+
+        Assert.Equal(SupernodePreset.Standard.Settings, settings.Peer.Supernode);
+        Assert.Equal(new AutoSettings().Dwell, settings.Peer.Auto.Dwell);
     }
 
     private static HyperTokenSettings Read(

@@ -23,17 +23,28 @@ internal static class ActorSystemConfig
         }
         """);
 
-    /// <summary>
-    /// A configuration file can override these settings. The <c>hypertoken</c> settings let peers change roles and strategies within
-    /// seconds, because a network may run for only a few minutes.
-    /// </summary>
+    /// <summary>A configuration file can override these settings.</summary>
     public static Config Defaults { get; } = ConfigurationFactory.ParseString($$"""
         akka {
           log-dead-letters = off
           log-dead-letters-during-shutdown = off
           scheduler.implementation = "{{typeof(SleepingScheduler).AssemblyQualifiedName}}"
         }
+        """);
+
+    /// <summary>
+    /// Lets peers change roles and strategies within seconds, for a network inside one process that runs for a few minutes. On real links,
+    /// its heartbeats would cost a leaf several times the usual upkeep.
+    /// </summary>
+    public static Config Demonstration { get; } = ConfigurationFactory.ParseString("""
         hypertoken.supernode.preset = quick
         hypertoken.auto.dwell = 5 s
         """);
+
+    /// <summary>Merges the environment, the configuration file and the defaults, in that order of precedence.</summary>
+    /// <exception cref="UsageException">The file or an environment variable cannot be used.</exception>
+    public static Config Read(string? path) => Forced
+        .WithFallback(EnvironmentSettings.Current.Read(Console.Error))
+        .WithFallback(path is null ? Config.Empty : ConfigFile.Read(path, Environment.GetEnvironmentVariable, Console.Error))
+        .WithFallback(Defaults);
 }

@@ -2,8 +2,8 @@ using System.CommandLine;
 using System.CommandLine.Help;
 using HyperToken.Common.UserInput;
 using HyperToken.Node.CommandLine;
+using HyperToken.Node.Configuration;
 using HyperToken.Node.Reporting;
-using HyperToken.Node.Up;
 
 namespace HyperToken.Node.MessageLog;
 
@@ -78,6 +78,5 @@ internal static class LogCommand
     private static string? ConfiguredPath(string? configFile) =>
         Environment.GetEnvironmentVariable(Variable)?.Trim() is { Length: > 0 } path
             ? path
-            : UpSettings.MergeConfig(configFile, strategy: null, links: null, k: null, alpha: null, ttl: null)
-                .GetString("hypertoken.log.path");
+            : ActorSystemConfig.Read(configFile).GetString("hypertoken.log.path");
 }

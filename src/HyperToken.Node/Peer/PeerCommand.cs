@@ -3,9 +3,9 @@ using System.CommandLine.Help;
 using Akka.Configuration;
 using HyperToken.Configuration;
 using HyperToken.Node.CommandLine;
+using HyperToken.Node.Configuration;
 using HyperToken.Node.MessageLog;
 using HyperToken.Node.Peer.FileTransfer;
-using HyperToken.Node.Up;
 using HyperToken.Relay.Overlay;
 
 namespace HyperToken.Node.Peer;
@@ -61,9 +61,9 @@ internal sealed class PeerCommand
     /// <summary>Reads the configuration, and rejects invalid settings before anything runs with them.</summary>
     private Config Compose(ParseResult parsed)
     {
+        var strategy = parsed.GetValue(_strategy) is { } name ? $"hypertoken.strategy = {name}" : "";
         var config = _network.Configure(
-            parsed,
-            UpSettings.MergeConfig(_network.ConfigPath(parsed), parsed.GetValue(_strategy), links: null, k: null, alpha: null, ttl: null));
+            parsed, ConfigurationFactory.ParseString(strategy).WithFallback(ActorSystemConfig.Read(_network.ConfigPath(parsed))));
 
         // Called only because it throws if a setting is invalid.
         OverlayListenerSettings.Create(config);

@@ -6,7 +6,6 @@ using HyperToken.Configuration;
 using HyperToken.Node.CommandLine;
 using HyperToken.Node.Configuration;
 using HyperToken.Node.Peer;
-using HyperToken.Node.Up;
 using HyperToken.Relay;
 using HyperToken.Relay.Access;
 using HyperToken.Relay.Clients;
@@ -148,9 +147,7 @@ internal sealed class RelayCommand
     /// <summary>Reads the configuration, and rejects invalid settings before anything runs with them.</summary>
     private Config Compose(ParseResult parsed)
     {
-        var baseConfig = _network.Configure(
-            parsed, UpSettings.MergeConfig(_network.ConfigPath(parsed), strategy: null, links: null, k: null, alpha: null, ttl: null))
-            .WithFallback(Defaults);
+        var baseConfig = _network.Configure(parsed, ActorSystemConfig.Read(_network.ConfigPath(parsed))).WithFallback(Defaults);
         var clientHocon = RateLimit(parsed.GetValue(_rateLimit), baseConfig)
             + (parsed.GetValue(_publicLobby) ? "hypertoken.relay.public-lobby = on\n" : "")
             + (parsed.GetValue(_roomsInMemory) ? "hypertoken.relay.room.in-memory = on\n" : "")

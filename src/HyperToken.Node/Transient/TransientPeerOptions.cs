@@ -2,9 +2,9 @@ using System.CommandLine;
 using Akka.Configuration;
 using HyperToken.Configuration;
 using HyperToken.Node.CommandLine;
+using HyperToken.Node.Configuration;
 using HyperToken.Node.Logs;
 using HyperToken.Node.Reporting;
-using HyperToken.Node.Up;
 using HyperToken.Seeds;
 
 namespace HyperToken.Node.Transient;
@@ -44,7 +44,7 @@ internal sealed class TransientPeerOptions(string? defaultJoin = null)
     public TransientPeer ReadPeer(ParseResult parsed)
     {
         var config = ConfigurationFactory.ParseString(_join.ToHocon(parsed) + SecretFile.ToNetworkSecretHocon(parsed.GetValue(_secret)))
-            .WithFallback(UpSettings.MergeConfig(parsed.GetValue(_config), strategy: null, links: null, k: null, alpha: null, ttl: null));
+            .WithFallback(ActorSystemConfig.Read(parsed.GetValue(_config)));
 
         // Rejects invalid settings before anything runs.
         HyperTokenSettings.Create(config);

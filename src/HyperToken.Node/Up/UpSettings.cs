@@ -37,10 +37,7 @@ internal sealed record UpSettings
     /// <summary>The maximum number of peers. More do not fit into one process.</summary>
     public const int MaxPeers = 100_000;
 
-    /// <summary>
-    /// Merges the command line, the environment, the configuration file and the defaults, in that order of precedence. The other verbs use
-    /// this too.
-    /// </summary>
+    /// <summary>Puts the command line before <see cref="ActorSystemConfig.Read"/>, and the timing of a demonstration after it.</summary>
     /// <exception cref="UsageException">The file or an environment variable cannot be used.</exception>
     public static Config MergeConfig(
         string? path, string? strategy, string? links, int? k, int? alpha, int? ttl, string? supernodePreset = null)
@@ -56,10 +53,8 @@ internal sealed record UpSettings
         Set(commandLine, "hypertoken.broadcast.fan-out", k);
         Set(commandLine, "hypertoken.broadcast.time-to-live", ttl);
         return ConfigurationFactory.ParseString(commandLine.ToString())
-            .WithFallback(ActorSystemConfig.Forced)
-            .WithFallback(EnvironmentSettings.Current.Read(Console.Error))
-            .WithFallback(path is null ? Config.Empty : ConfigFile.Read(path, Environment.GetEnvironmentVariable, Console.Error))
-            .WithFallback(ActorSystemConfig.Defaults);
+            .WithFallback(ActorSystemConfig.Read(path))
+            .WithFallback(ActorSystemConfig.Demonstration);
     }
 
     private static void Set<TValue>(StringBuilder hocon, string path, TValue? value)

@@ -106,9 +106,10 @@ internal sealed class SupernodeDuties(
         if (outcome == RegisterOutcome.Full && others.Count > 0)
             directory.CountReferral(others[0].Contact.Id);
 
-        turn.Send(from, new RegisteredFrame(outcome, Leaves.PrimaryCount, Leaves.StandbyCount, (int)Census().Peers, others, Rival: null));
+        var networkSize = (int)Census().Peers;
+        turn.Send(from, new RegisteredFrame(outcome, Leaves.PrimaryCount, Leaves.StandbyCount, networkSize, others, Rival: null));
         if (hasRoles)
-            InviteUpToMinimum(turn);
+            InviteUpToMinimum(networkSize, turn);
     }
 
     /// <summary>Whether the network needs a candidate as a further supernode.</summary>
@@ -213,18 +214,19 @@ internal sealed class SupernodeDuties(
     /// Invites as many leaves as the minimum number of supernodes lacks, without waiting for an evaluation or for leaves that qualify.
     /// Until then, too few peers keep the network's claims. Hidden supernodes count only if no other leaf could take their place.
     /// </summary>
-    private void InviteUpToMinimum(Turn turn)
+    private void InviteUpToMinimum(int networkSize, Turn turn)
     {
         var table = neighbours.Table;
         var pending = _invited?.Count(id => !table.Contains(id)) ?? 0;
-        var missing = settings.MinSupernodes - (1 + table.Count + pending);
-        var missingDialable = Math.Max(missing, LackOfDialable() - pending);
+
+        // In a small network, most peers would end as supernodes otherwise.
+        var unwanted = Math.Max(0, settings.MinSupernodes - (networkSize / 2));
+        var missing = settings.MinSupernodes - unwanted - (1 + table.Count + pending);
+        var missingDialable = Math.Max(missing, LackOfDialable() - unwanted - pending);
 
         // The supernode that has just invited this one has invited the others too.
         var isNewlyInvited = table.Count > 0 && _invited is null && turn.Now < _enteredAt + settings.HeartbeatInterval;
-
-        // In a smaller network, most peers would end as supernodes.
-        if (missingDialable <= 0 || isNewlyInvited || Census().Peers <= 2 * settings.MinSupernodes)
+        if (missingDialable <= 0 || isNewlyInvited)
             return;
 
         // A leaf that is known to be behind NAT would soon have to step down.

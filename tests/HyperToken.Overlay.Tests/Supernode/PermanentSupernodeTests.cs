@@ -21,11 +21,11 @@ public sealed class PermanentSupernodeTests
         Assert.Equal((PeerRole.Supernode, ContactMode.Server), (relay.Peer.Role!.Role, relay.Contact.Mode));
 
         // With more, it would invite some of them to be supernodes.
-        var leaves = Enumerable.Range(0, 9).Select(_ => Join(Ordinary, relay)).ToArray();
+        var leaves = Enumerable.Range(0, 2).Select(_ => Join(Ordinary, relay)).ToArray();
         _network.RunFor(TimeSpan.FromSeconds(1));
 
         Assert.All(leaves, leaf => Assert.Equal(relay.Id, RoleNetwork.RoleOf(leaf).Primary?.Id));
-        Assert.Equal(9, RoleNetwork.RoleOf(relay).PrimaryLeaves.Count);
+        Assert.Equal(2, RoleNetwork.RoleOf(relay).PrimaryLeaves.Count);
     }
 
     [Fact]

@@ -20,4 +20,18 @@ public sealed class RushTests
 
         Assert.InRange(network.Now - Instant.Zero, TimeSpan.Zero, 2 * settings.Supernode.EvaluationInterval);
     }
+
+    [Theory]
+    [InlineData(3, 1)]
+    [InlineData(6, 3)]
+    [InlineData(10, 5)]
+    public void A_small_network_should_get_its_supernodes_without_waiting_for_an_evaluation(int peers, int supernodes)
+    {
+        var network = new VirtualNetwork(new PeerSettings { Strategy = RoutingStrategy.Supernode });
+
+        network.JoinAll(peers, every: TimeSpan.FromMilliseconds(10));
+        network.RunFor(TimeSpan.FromSeconds(10));
+
+        Assert.Equal(supernodes, network.Nodes.Count(node => !node.Peer.Peer.Neighbours.IsLeaf));
+    }
 }
