@@ -70,6 +70,9 @@ internal sealed class PeerMessaging
     /// <summary>Lists the subscribers of this node, without starting its topics.</summary>
     public Task<ListenerInfo[]> ListOwnListenersAsync() => AskTopicsAsync(topics => topics.ListOwnListeners(), withoutTopics: []);
 
+    /// <inheritdoc cref="TopicComponent.HasRegistry"/>
+    public Task<bool> HasRegistryAsync() => AskTopicsAsync(topics => topics.HasRegistry, withoutTopics: false);
+
     public Task<UnreadTopics> ListUnreadTopicsAsync() => AskTopicsAsync(topics => topics.ListUnreadTopics(), UnreadTopics.None);
 
     public KeyValuePair<string, long>[] ListPublishCounts() => _protocol.Topics?.Counts.List() ?? [];

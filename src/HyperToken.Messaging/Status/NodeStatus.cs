@@ -236,7 +236,7 @@ internal sealed record NodeStatus(string Name, string Version, string Role)
     }
 
     internal static ulong? QuestionAnsweredBy(EnvelopeBody message) =>
-        TryReadPayload(message) is { } payload ? payload.Told?.Number ?? payload.Hop?.Number : null;
+        TryReadPayload(message) is { } payload ? payload.Told?.Number ?? payload.Hop?.Number ?? payload.Listeners?.Number : null;
 
     internal static bool IsGoodbye(EnvelopeBody message) => TryReadPayload(message)?.IsLeaving == true;
 

@@ -188,6 +188,9 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
         CancelReplay(receiver, registration: null);
     }
 
+    /// <summary>Whether this node keeps sessions with all others, and so knows their listeners.</summary>
+    public bool HasRegistry => _router.IsStarted;
+
     public ListenerInfo[] ListOwnListeners() => ListenerInfo.Summarize(_router.Registry.Of(_context.Self));
 
     public UnreadTopics ListUnreadTopics() => _unread?.Report() ?? UnreadTopics.None;

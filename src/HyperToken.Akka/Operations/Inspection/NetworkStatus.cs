@@ -107,8 +107,8 @@ public sealed class NetworkStatus
     /// <summary>Returns the status of a peer, or null if it was not started.</summary>
     internal static NetworkStatus? Of(HyperTokenPeer peer) => peer.Protocols.Find<StatusProtocol>().LastOrDefault()?.Status;
 
-    internal StatusResponses<T> CollectResponses<T>(StatusQuestion question, Func<EnvelopeBody, T?> read)
-        where T : class => new(_actor, question, read);
+    internal StatusResponses<T> CollectResponses<T>(StatusQuestion question, Func<EnvelopeBody, T?> read, int maxExpected = MaxAnswers)
+        where T : class => new(_actor, question, read, maxExpected);
 
     /// <summary>Asks one peer for the name of its process. Returns null if it does not respond.</summary>
     internal async Task<string?> AskNameAsync(PeerId other, TimeSpan timeout)
@@ -120,8 +120,8 @@ public sealed class NetworkStatus
     }
 
     /// <summary>Broadcasts a request, and counts the peers that it reaches.</summary>
-    internal Task<ReachKnown> BroadcastAndCountAsync(StatusQuestion question) =>
-        _peer.BroadcastAcknowledgedAsync(StatusQuestion.MessageType, question.ToPayload(), _peer.Sender.CapReachTimeout(CountTimeout));
+    internal Task<ReachKnown> BroadcastAndCountAsync(byte[] request) =>
+        _peer.BroadcastAcknowledgedAsync(StatusQuestion.MessageType, request, _peer.Sender.CapReachTimeout(CountTimeout));
 
     /// <summary>Remembers a peer that has requested this status, for <see cref="SayGoodbyeAsync"/>. Only the actor calls it.</summary>
     internal void OnStatusRequested(PeerId requester) =>
@@ -145,7 +145,7 @@ public sealed class NetworkStatus
         var report = await _peer.InspectAsync().ConfigureAwait(false);
         var question = StatusQuestion.To((ulong)Random.Shared.NextInt64(), report.EstimatedPeers);
         using var responses = CollectResponses(question, message => NodeStatus.TryRead(message, out _));
-        var reach = await BroadcastAndCountAsync(question).ConfigureAwait(false);
+        var reach = await BroadcastAndCountAsync(question.ToPayload()).ConfigureAwait(false);
         var inTime = await responses.WaitForAsync(reach, ResponseTimeout).ConfigureAwait(false);
         var others = Math.Max(reach.Reached, inTime.Length);
 

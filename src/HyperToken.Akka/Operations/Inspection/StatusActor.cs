@@ -4,6 +4,7 @@ using HyperToken.Actors;
 using HyperToken.Common;
 using HyperToken.Inspection;
 using HyperToken.Messaging.Status;
+using HyperToken.Messaging.Topics;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Peers;
@@ -39,6 +40,9 @@ internal sealed class StatusActor : UntypedActor
         {
             case MessageReceived { Body: { Target: null } body } when TraceQuestion.TryRead(body) is { } trace:
                 BeginResponse(body.Origin, () => AnswerAsync(trace, body));
+                break;
+            case MessageReceived { Body: { Target: null } body } when ListenerQuestion.TryRead(body) is { } listeners:
+                BeginResponse(body.Origin, () => AnswerAsync(listeners, body.Origin));
                 break;
             case MessageReceived { Body: { Target: null } body } received when StatusQuestion.TryRead(body) is { } question:
                 if (question.IsFor(_peer.Id))
@@ -105,6 +109,12 @@ internal sealed class StatusActor : UntypedActor
     {
         var status = await _describe().ConfigureAwait(false) with { Hops = hops };
         await _peer.SendAsync(from, StatusQuestion.MessageType, status.ToPayload(question.Number)).ConfigureAwait(false);
+    }
+
+    private async Task AnswerAsync(ListenerQuestion question, PeerId from)
+    {
+        var own = await _peer.Messaging.ListOwnListenersAsync().ConfigureAwait(false);
+        await _peer.SendAsync(from, StatusQuestion.MessageType, question.Answer(own)).ConfigureAwait(false);
     }
 
     private async Task AnswerAsync(TraceQuestion question, EnvelopeBody request)

@@ -19,9 +19,13 @@ internal sealed class StatusResponses<T> : IDisposable
     private readonly SemaphoreSlim _arrived = new(0);
     private readonly IActorRef _statusActor;
     private readonly ulong _question;
+    private readonly int _limit;
 
-    public StatusResponses(IActorRef statusActor, StatusQuestion question, Func<EnvelopeBody, T?> read)
+    public StatusResponses(
+        IActorRef statusActor, StatusQuestion question, Func<EnvelopeBody, T?> read, int maxExpected = StatusQuestion.MaxAnswers)
     {
+        // Any peer can respond unasked, so limit the responses. A sample stays well below twice the expected number.
+        _limit = 2 * maxExpected;
         _statusActor = statusActor;
         _question = question.Number;
         statusActor.Tell(new StatusActor.AddResponseHandler(_question, message => Add(message.Origin, read(message))));
@@ -46,8 +50,7 @@ internal sealed class StatusResponses<T> : IDisposable
 
     private void Add(PeerId from, T? content)
     {
-        // Any peer can respond unasked, so limit the responses. A sample stays well below twice the expected number.
-        if (content is not null && _responses.Count < 2 * StatusQuestion.MaxAnswers
+        if (content is not null && _responses.Count < _limit
             && _responses.TryAdd(from, (from, content, Stopwatch.GetElapsedTime(_beganAt).TotalMilliseconds)))
             _arrived.Release();
     }

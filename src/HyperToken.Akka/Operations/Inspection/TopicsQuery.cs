@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using HyperToken.Inspection;
 using HyperToken.Messaging.Payloads;
+using HyperToken.Messaging.Status;
 using HyperToken.Messaging.Topics;
 using HyperToken.TopicHosts;
 using HyperToken.Topics;
@@ -11,6 +12,16 @@ namespace HyperToken.Operations;
 internal sealed class TopicsQuery(HyperTokenPeer peer) : IInspectionQuery
 {
     private const int MaxRows = 1000;
+    private const int MaxAskedNodes = 2000;
+
+    /// <summary>
+    /// The registry also knows the nodes that answer no status requests, and the names of silent ones. But it opens a session between any
+    /// two nodes, for good.
+    /// </summary>
+    private const int MaxNodesToStartRegistry = 32;
+
+    /// <summary>The wait ends sooner unless a node is silent.</summary>
+    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(5);
 
     public string Name => "topics";
 
@@ -26,25 +37,50 @@ internal sealed class TopicsQuery(HyperTokenPeer peer) : IInspectionQuery
             throw new InspectionException(
                 "This network has no topics: they need a cluster, hypertoken.network-secret or hypertoken.allowed-peers.");
         var report = await peer.InspectAsync().ConfigureAwait(false);
-        if (report.EstimatedPeers > SessionTable.MaxNodes)
-            throw new InspectionException(
-                $"Nodes share their subscriptions only in networks of up to {SessionTable.MaxNodes} peers. "
-                + "'hypertoken status' shows a sample.");
-
-        var topics = await HyperTokenTopics.StartAsync(peer).ConfigureAwait(false);
-        var topic = argument.Length > 0 ? argument : null;
-        var (listeners, silentNodes) = await topics.ListenersWithSilentNodesAsync(topic).ConfigureAwait(false);
-        return new TopicsView(
-            peer.Id.ToString(), [.. listeners.Take(MaxRows).Select(ListenerView.Of)], Math.Max(0, listeners.Length - MaxRows), silentNodes)
+        if (report.EstimatedPeers > MaxAskedNodes)
         {
-            DurableTopics = report.Log.DurableTopics.Any(each => Selects(argument, each.Name))
-                ? await AskReplicasAsync(argument, stop).ConfigureAwait(false)
-                : null,
-        };
+            throw new InspectionException(
+                $"Subscribers are listed only in networks of up to {MaxAskedNodes} peers. 'hypertoken status' shows a sample.");
+        }
+
+        var usesRegistry = report.EstimatedPeers <= MaxNodesToStartRegistry
+            || await peer.Messaging.HasRegistryAsync().ConfigureAwait(false);
+        var view = await (usesRegistry ? ReadRegistryAsync(argument) : AskEachNodeAsync(argument)).ConfigureAwait(false);
+        return report.Log.DurableTopics.Any(each => Selects(argument, each.Name))
+            ? view with { DurableTopics = await AskReplicasAsync(argument, stop).ConfigureAwait(false) }
+            : view;
     }
 
     private static bool Selects(string argument, string declared) =>
         argument.Length == 0 || argument == declared || TopicPattern.Matches(declared, argument);
+
+    private async Task<TopicsView> ReadRegistryAsync(string argument)
+    {
+        var topics = await HyperTokenTopics.StartAsync(peer).ConfigureAwait(false);
+        var list = await topics.ListenersWithSilentNodesAsync(argument.Length > 0 ? argument : null).ConfigureAwait(false);
+        return ViewOf(list.Listeners, leftOut: 0, list.SilentNodes);
+    }
+
+    private async Task<TopicsView> AskEachNodeAsync(string argument)
+    {
+        var status = await NetworkStatus.StartAsync(peer).ConfigureAwait(false);
+        var question = new ListenerQuestion(new StatusQuestion((ulong)Random.Shared.NextInt64(), Share: 1), argument);
+        using var responses = status.CollectResponses(question.Status, ListenerQuestion.TryReadAnswer, MaxAskedNodes);
+        var reach = await status.BroadcastAndCountAsync(question.ToPayload()).ConfigureAwait(false);
+        var answers = await responses.WaitForAsync(reach, AnswerTimeout).ConfigureAwait(false);
+
+        var own = await peer.Messaging.ListOwnListenersAsync().ConfigureAwait(false);
+        var listeners = ListenerInfo.Sort(own.Where(question.Selects).Concat(answers.SelectMany(answer => answer.Content.Listeners)));
+        var silent = reach.Reached - answers.Length;
+        string[] silentNodes = silent > 0 ? [$"{silent} of {reach.Reached} other nodes"] : reach.IsComplete ? [] : ["an unknown number"];
+        return ViewOf(listeners, answers.Sum(answer => answer.Content.More), silentNodes);
+    }
+
+    private TopicsView ViewOf(ListenerInfo[] listeners, long leftOut, IReadOnlyList<string> silentNodes) => new(
+        peer.Id.ToString(),
+        [.. listeners.Take(MaxRows).Select(ListenerView.Of)],
+        int.CreateSaturating(leftOut + Math.Max(0, listeners.Length - MaxRows)),
+        silentNodes);
 
     private async Task<DurableTopicView[]?> AskReplicasAsync(string argument, CancellationToken stop)
     {

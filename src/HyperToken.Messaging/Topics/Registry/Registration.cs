@@ -24,6 +24,9 @@ internal readonly record struct Registration(RegistrationKind Kind, string Name,
         _ => Kind == RegistrationKind.File,
     };
 
+    /// <summary>Like <see cref="Covers"/>, but queues count too.</summary>
+    public bool SubscribesTo(string topic) => Kind == RegistrationKind.Queue ? Name == topic : Covers(topic);
+
     public RegistrationName ToMessage() => new() { Kind = (uint)Kind, Name = Name, Label = Label, Member = MemberNumber };
 }
 

@@ -50,8 +50,7 @@ internal sealed class Registry(TopicContext context)
 
     /// <summary>Returns the subscribers and the queues (DistributedPubSub's groups) of a topic.</summary>
     public IEnumerable<Listener> SubscribersOf(string topic) =>
-        ListenersOf(topic).Concat(_patterns.Matching(topic).ToArray())
-            .Where(each => each.Registration.Kind == RegistrationKind.Queue || each.Registration.Covers(topic));
+        ListenersOf(topic).Concat(_patterns.Matching(topic).ToArray()).Where(each => each.Registration.SubscribesTo(topic));
 
     /// <summary>Returns the other nodes that get a topic through their sessions, and whether any listener needs its broadcast.</summary>
     public (TopicNode[] Nodes, bool NeedsBroadcast) ReceiversOf(string topic)

@@ -77,7 +77,7 @@ internal sealed class BroadcastTracer
     private Task<ReachKnown> CountAsync(StatusQuestion question, ChannelSeat? channel)
     {
         if (channel is null)
-            return _status.BroadcastAndCountAsync(question);
+            return _status.BroadcastAndCountAsync(question.ToPayload());
 
         var timeout = _peer.Sender.CapReachTimeout(_status.CountTimeout);
         return channel.PublishInternalAsync(new AcknowledgedPublication(StatusQuestion.MessageType, question.ToPayload(), timeout));
