@@ -51,13 +51,31 @@ public sealed class PublishAndSubscribeTests : IAsyncLifetime
             if (peerEvent is MessageReceived { Body: { Type: "line" } line })
                 lines.Writer.TryWrite(Encoding.UTF8.GetString(line.Payload.Span));
         });
-        string[] sent = [.. Enumerable.Range(0, 100).Select(number => $"line {number}")];
+        string[] sent = [.. Enumerable.Range(0, 1_000).Select(number => $"line {number}".PadRight(LengthOf(number), '.'))];
 
         using var publish = await NodeProcess.RunAsync(sent, ["publish", .. Join]);
 
-        Assert.Equal((0, "100 lines reached 1 peer"), (publish.ExitCode, publish.Output.Trim()));
+        Assert.Equal((0, "1000 lines reached 1 peer"), (publish.ExitCode, publish.Output.Trim()));
         var received = await lines.Reader.ReadAllAsync().Take(sent.Length).ToArrayAsync().AsTask().WaitAsync(Poll.Timeout);
         Assert.Equal(sent.Order(), received.Order());
+
+        // The lines share packs, travel alone, or in chunks.
+        static int LengthOf(int number) => number % 300 == 0 ? 50_000 : number % 70 == 0 ? 9_000 : number < 500 ? 10 : 1_100;
+    }
+
+    [Fact]
+    public async Task Publish_should_report_a_lost_network_while_its_input_is_still_open()
+    {
+        var arrived = new TaskCompletionSource();
+        await _peer.SubscribeAsync(peerEvent => _ = peerEvent is MessageReceived && arrived.TrySetResult());
+        using var publish = NodeProcess.Start(["publish", .. Join]);
+        await publish.Input.WriteLineAsync("first");
+        await arrived.Task.WaitAsync(Poll.Timeout);
+
+        await _peer.KillAsync();
+        await _listener.DisposeAsync();
+
+        await publish.LogsAsync("the network is out of reach");
     }
 
     [Fact]

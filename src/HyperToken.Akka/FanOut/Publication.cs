@@ -87,12 +87,30 @@ internal sealed class ReceiptedPublication(string type, ReadOnlyMemory<byte> pay
 internal sealed class AcknowledgedPublication(string type, ReadOnlyMemory<byte> payload, TimeSpan reachTimeout)
     : Publication<ReachKnown>(type, payload)
 {
+    private ReachKnown? _lowest;
+
     public TimeSpan ReachTimeout => reachTimeout;
 
-    /// <summary>Does nothing: the caller keeps waiting for <see cref="Complete"/>.</summary>
+    /// <summary>
+    /// The payloads of several messages that are counted together, <see cref="Publication.Payload"/> being the last. The peer's own
+    /// validator sees only that one, so only the command, which has none, uses this.
+    /// </summary>
+    public IReadOnlyList<ReadOnlyMemory<byte>>? Batch { get; init; }
+
+    /// <summary>The number of counts that the caller still waits for: one for each pack.</summary>
+    public int OpenCounts { get; set; }
+
+    /// <summary>Does nothing: the caller keeps waiting for <see cref="OnCounted"/>.</summary>
     public override void Succeed(EnvelopeBody message, int sentTo)
     {
     }
 
-    public void Complete(ReachKnown reach) => Result.TrySetResult(reach);
+    public void OnCounted(ReachKnown reach)
+    {
+        _lowest = _lowest is null
+            ? reach
+            : reach with { Reached = Math.Min(reach.Reached, _lowest.Reached), IsComplete = reach.IsComplete && _lowest.IsComplete };
+        if (--OpenCounts == 0)
+            Result.TrySetResult(_lowest);
+    }
 }

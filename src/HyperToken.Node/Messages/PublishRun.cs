@@ -7,6 +7,7 @@ using HyperToken.Node.Reporting;
 using HyperToken.Node.Streams;
 using HyperToken.Node.Transient;
 using HyperToken.Node.Up.Input;
+using HyperToken.Overlay.Broadcast.Packs;
 using HyperToken.Overlay.Peer;
 using HyperToken.Storage;
 using HyperToken.TopicHosts;
@@ -20,14 +21,18 @@ namespace HyperToken.Node.Messages;
 /// <param name="error">Standard error.</param>
 internal sealed class PublishRun(MessageFormatter format, string? text, EventWriter output, TextWriter error)
 {
-    private const int MaxInFlight = 32;
-    private const int MaxShortLength = 1 << 10;
+    private const int MaxOpenBatches = 32;
 
-    /// <summary>A count ends sooner unless a peer is silent.</summary>
+    /// <summary>A batch with a longer message is counted before the next one leaves, which bounds the memory.</summary>
+    private const int MaxPipelinedBytes = 1 << 20;
+
+    /// <summary>A count ends sooner unless no peer answers.</summary>
     private static readonly TimeSpan CountTimeout = TimeSpan.FromSeconds(10);
 
-    private readonly Queue<(int Number, Task<ReachKnown> Reach)> _inFlight = [];
-    private int _texts;
+    /// <summary>How long a batch waits for a further line.</summary>
+    private static readonly TimeSpan Linger = TimeSpan.FromMilliseconds(5);
+
+    private readonly Lock _errorLock = new();
     private int _published;
     private ReachKnown? _lowestReach;
     private bool _hasFailed;
@@ -41,25 +46,20 @@ internal sealed class PublishRun(MessageFormatter format, string? text, EventWri
     {
         await using var seat = await TransientPeer.JoinChannelAsync(peer, Channel, recipient: null, stop);
         _seat = seat;
-        var write = format.CreateWriter(peer.Extension.System);
-        await foreach (var next in ReadTextsAsync(peer, stop))
-        {
-            _texts++;
-            if (format.FindMistake(next) is { } mistake)
-            {
-                Fail($"message {_texts} was not published: {mistake}.");
-                continue;
-            }
 
-            _inFlight.Enqueue((_texts, PublishAsync(peer, write(next))));
-            var limit = next.Length > MaxShortLength ? 1 : Math.Clamp(peer.Settings.Publish.MaxWaiting, 1, MaxInFlight);
-            while (_inFlight.Count >= limit)
-                await FinishOldestAsync(stop);
+        // Each batch reports its result as soon as the earlier ones have, also while the input pauses.
+        Queue<Task> open = [];
+        var latest = Task.CompletedTask;
+        await foreach (var batch in ReadBatchesAsync(peer, stop))
+        {
+            latest = FinishAsync(batch, PublishAsync(peer, batch), previous: latest, stop);
+            open.Enqueue(latest);
+            var limit = batch.Bytes > MaxPipelinedBytes ? 1 : Math.Clamp(peer.Settings.Publish.MaxWaiting, 1, MaxOpenBatches);
+            while (open.Count >= limit)
+                await open.Dequeue();
         }
 
-        while (_inFlight.Count > 0)
-            await FinishOldestAsync(stop);
-
+        await latest;
         stop.ThrowIfCancellationRequested();
         if (_published > 0 || !_hasFailed)
         {
@@ -72,32 +72,65 @@ internal sealed class PublishRun(MessageFormatter format, string? text, EventWri
         return _hasFailed ? ExitCode.Failure : ExitCode.Success;
     }
 
-    private async IAsyncEnumerable<string> ReadTextsAsync(HyperTokenPeer peer, [EnumeratorCancellation] CancellationToken stop)
+    private async IAsyncEnumerable<PublishBatch> ReadBatchesAsync(HyperTokenPeer peer, [EnumeratorCancellation] CancellationToken stop)
     {
-        if (text is not null)
+        var maxPayload = peer.Settings.Peer.Broadcast.MaxPayloadBytes;
+        var write = format.CreateWriter(peer.Extension.System);
+        var lines = text is null ? new LineReader(StandardStreams.OpenInput(), maxPayload) : null;
+        PublishBatch? batch = null;
+        for (var number = 1; ; number++)
         {
-            yield return text;
-            yield break;
+            var reading = lines?.ReadAsync(Fail, stop).AsTask() ?? Task.FromResult(number == 1 ? text : null);
+            if (batch is not null && !reading.IsCompleted && await Task.WhenAny(reading, Task.Delay(Linger, stop)) != reading)
+            {
+                yield return batch;
+                batch = null;
+            }
+
+            if (await reading is not { } next)
+                break;
+
+            if (format.FindMistake(next) is { } mistake)
+            {
+                Fail($"message {number} was not published: {mistake}.");
+                continue;
+            }
+
+            var payload = write(next);
+            if (batch?.HasRoomFor(number, payload) == false)
+            {
+                yield return batch;
+                batch = null;
+            }
+
+            batch ??= new PublishBatch(number, Math.Min(Pack.MaxMessageBytes, maxPayload))
+            {
+                Durable = format.Topic is { } topic ? peer.Node.Routes.Of(topic).Durable : null,
+            };
+            batch.Add(payload);
         }
 
-        var lines = new LineReader(StandardStreams.OpenInput(), peer.Settings.Peer.Broadcast.MaxPayloadBytes);
-        while (await lines.ReadAsync(Fail, stop) is { } line)
-            yield return line;
+        if (batch is not null)
+            yield return batch;
     }
 
-    private async Task<ReachKnown> PublishAsync(HyperTokenPeer peer, byte[] payload)
+    private async Task<ReachKnown> PublishAsync(HyperTokenPeer peer, PublishBatch batch)
     {
-        var timeout = peer.Sender.CapReachTimeout(CountTimeout);
+        var last = batch.Payloads[^1];
+        var counted = new AcknowledgedPublication(format.BroadcastType, last, peer.Sender.CapReachTimeout(CountTimeout))
+        {
+            Batch = batch.Payloads,
+        };
         if (_seat is not null)
-            return await PublishInChannelAsync(_seat, new AcknowledgedPublication(format.BroadcastType, payload, timeout));
-        if (format.Topic is not { } topic || peer.Node.Routes.Of(topic).Durable is not { } durable)
+            return await PublishInChannelAsync(_seat, counted);
+        if (batch.Durable is not { } durable)
             return await BroadcastAsync();
 
-        var own = new OwnObject(topic, Original: default, payload);
+        var own = new OwnObject(format.Topic!, Original: default, last);
         return await DurablePublication.CountAsync(
             durable, own, BroadcastAsync, new PublishCounts(), publication => peer.Log.PublishAsync(publication, peer.Node));
 
-        Task<ReachKnown> BroadcastAsync() => peer.BroadcastAcknowledgedAsync(format.BroadcastType, payload, timeout);
+        Task<ReachKnown> BroadcastAsync() => peer.Sender.PublishAsync(counted);
     }
 
     /// <summary>This leaf's carrier has every message, even in an empty channel. So it alone counts only if it is a member.</summary>
@@ -109,36 +142,39 @@ internal sealed class PublishRun(MessageFormatter format, string? text, EventWri
             : reach with { Reached = 0 };
     }
 
-    private async Task FinishOldestAsync(CancellationToken stop)
+    private async Task FinishAsync(PublishBatch batch, Task<ReachKnown> counting, Task previous, CancellationToken stop)
     {
-        var (number, counting) = _inFlight.Dequeue();
+        await previous;
         try
         {
             var reach = await counting.WaitAsync(stop);
             if (reach.Reached == 0)
             {
-                Fail($"no other {(Channel is null ? "peer" : $"member of the channel '{Channel}'")} is known to have message {number}.");
+                Fail($"no other {(Channel is null ? "peer" : $"member of the channel '{Channel}'")} is known to have {batch.Name}.");
                 return;
             }
 
-            _published++;
+            _published += batch.Payloads.Count;
             if (_lowestReach is null || reach.Reached < _lowestReach.Reached)
                 _lowestReach = reach;
         }
         catch (Exception refused) when (refused is PeerBusyException or ArgumentException or LogFileException)
         {
-            Fail($"message {number} was not published: {refused.Message}");
+            Fail($"{batch.Name} {(batch.Payloads.Count == 1 ? "was" : "were")} not published: {refused.Message}");
         }
         catch (Exception unknown) when (unknown is TimeoutException or PeerUnavailableException)
         {
-            Fail($"message {number} may be lost: {unknown.Message}");
+            Fail($"{batch.Name} may be lost: {unknown.Message}");
         }
     }
 
     private void Fail(string problem)
     {
-        _hasFailed = true;
-        error.WriteLine($"hypertoken: {Printable.Of(problem)}");
+        lock (_errorLock)
+        {
+            _hasFailed = true;
+            error.WriteLine($"hypertoken: {Printable.Of(problem)}");
+        }
     }
 }
 

@@ -15,13 +15,16 @@ internal sealed class TransientPeer(SeedOptions seeds, Config config)
 {
     private static readonly TimeSpan JoinTimeout = TimeSpan.FromSeconds(30);
 
+    private string _lastFailure = "none of the peers after --join has accepted this one.";
+    private bool _isInNetwork;
+
     /// <summary>Joins the network, runs a verb's work and leaves. Reports a network that is unavailable.</summary>
     /// <returns>An <see cref="ExitCode"/>.</returns>
     public async Task<int> RunAsync(Func<HyperTokenPeer, Task<int>> work, TextWriter error, CancellationToken stop)
     {
         try
         {
-            return await JoinAndRunAsync(work, stop);
+            return await JoinAndRunAsync(work, error, stop);
         }
         catch (NetworkUnavailableException failed)
         {
@@ -48,7 +51,7 @@ internal sealed class TransientPeer(SeedOptions seeds, Config config)
         }
     }
 
-    private async Task<int> JoinAndRunAsync(Func<HyperTokenPeer, Task<int>> work, CancellationToken stop)
+    private async Task<int> JoinAndRunAsync(Func<HyperTokenPeer, Task<int>> work, TextWriter error, CancellationToken stop)
     {
         // A peer without an address is a leaf, so no other peer depends on it during its short life.
         using var keys = KeyPair.Generate();
@@ -58,14 +61,10 @@ internal sealed class TransientPeer(SeedOptions seeds, Config config)
         try
         {
             // The keeper outlives the join, and joins again if the peer loses its neighbours during its work.
-            var lastFailure = "none of the peers after --join has accepted this one.";
-            await using var seedKeeper = await SeedKeeper.StartAsync(peer, seeds with
-            {
-                Report = seedEvent => lastFailure = seedEvent is SeedFailed failed ? failed.Message : lastFailure,
-            });
+            await using var seedKeeper = await SeedKeeper.StartAsync(peer, seeds with { Report = each => OnSeedEvent(each, error) });
             return await HasJoinedAsync(seedKeeper, stop)
                 ? await work(peer)
-                : throw new NetworkUnavailableException($"the network cannot be joined: {lastFailure}");
+                : throw new NetworkUnavailableException($"the network cannot be joined: {_lastFailure}");
         }
         catch (Exception failed) when (failed is PeerUnavailableException or AskTimeoutException)
         {
@@ -76,6 +75,21 @@ internal sealed class TransientPeer(SeedOptions seeds, Config config)
             // The result is valid even if leaving fails.
             await peer.LeaveAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
+    }
+
+    /// <summary>Reports each outage once, because the work may wait for seconds before it fails.</summary>
+    private void OnSeedEvent(ISeedEvent seedEvent, TextWriter error)
+    {
+        _isInNetwork |= seedEvent is SeedJoined { Contacts: > 0 };
+        if (seedEvent is not SeedFailed failed)
+            return;
+
+        _lastFailure = failed.Message;
+        if (!_isInNetwork || failed.HasJoined)
+            return;
+
+        _isInNetwork = false;
+        error.WriteLine($"hypertoken: the network is out of reach, and is tried again: {Printable.Of(failed.Message)}");
     }
 
     private static async Task<bool> HasJoinedAsync(SeedKeeper seedKeeper, CancellationToken stop)

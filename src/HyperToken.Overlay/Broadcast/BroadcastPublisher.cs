@@ -126,16 +126,17 @@ internal sealed class BroadcastPublisher(
 
     /// <summary>Sends the next pack of the send buffer, which must not be empty.</summary>
     /// <returns>The number of contacts that it was sent to.</returns>
-    public int SendPack(BroadcastPlan plan, Turn turn)
+    public int SendPack(BroadcastPlan plan, Turn turn) =>
+        Publish(SealNextPack(turn), turn.Neighbours.Table.Self, plan, reachLimit: null, firstHop: null, turn);
+
+    /// <summary>Like <see cref="SendPack"/>, and counts the peers that have the whole pack, without waiting for those that hang.</summary>
+    public int SendCountedPack(TimeSpan reachLimit, Turn turn, out MessageId id)
     {
-        var messages = memory.SendBuffer!.Take(turn.Now, congestion.MaxPackBytes(turn));
-
-        // Date the pack from now. Otherwise other cluster members would mistake its time in the send buffer for queueing delay, and all
-        // would keep throttling each other.
-        if (OverloadDetector is not null)
-            messages[0] = messages[0] with { CreatedMicros = turn.Now.Micros };
-
-        return Publish(Seal(messages, turn), messages[0].Origin, plan, reachLimit: null, firstHop: null, turn);
+        var held = SealNextPack(turn);
+        var sentTo = Publish(held, turn.Neighbours.Table.Self, BroadcastPlan.Tree, reachLimit, firstHop: null, turn);
+        held.Reach!.ImpatientSince = turn.Now;
+        id = held.Id;
+        return sentTo;
     }
 
     /// <summary>Sends the next chunks of this peer's large messages, until their window is full.</summary>
@@ -264,6 +265,18 @@ internal sealed class BroadcastPublisher(
 
         // An older message comes from a leaf that was cut off, and has elected itself.
         large.OwnChunks.OnHandedOver(held, isGivenUp: sentTo == 0 && held.ReceivedAt < turn.Now, turn.Now);
+    }
+
+    private HeldMessage SealNextPack(Turn turn)
+    {
+        var messages = memory.SendBuffer!.Take(turn.Now, congestion.MaxPackBytes(turn));
+
+        // Date the pack from now. Otherwise other cluster members would mistake its time in the send buffer for queueing delay, and all
+        // would keep throttling each other.
+        if (OverloadDetector is not null)
+            messages[0] = messages[0] with { CreatedMicros = turn.Now.Micros };
+
+        return Seal(messages, turn);
     }
 
     /// <summary>

@@ -110,6 +110,28 @@ internal sealed class BroadcastOutbox(
         return message.Id;
     }
 
+    /// <summary>Sends messages at once in as few packs as possible. A <see cref="ReachKnown"/> signal follows for each pack.</summary>
+    /// <returns>The ids of the packs.</returns>
+    /// <exception cref="ArgumentException">A message is not fit for the send buffer. None is sent then.</exception>
+    public List<MessageId> SendCounted(string type, IReadOnlyList<ReadOnlyMemory<byte>> payloads, TimeSpan reachLimit, Turn turn)
+    {
+        if (!payloads.All(payload => messages.MayBuffer(type, payload)))
+            throw new ArgumentException("A message is too long for a batch.", nameof(payloads));
+
+        SendAllPacks(turn);
+        foreach (var payload in payloads)
+            AddNumbered(messages.Compose(type, payload, target: null, turn.Now));
+
+        List<MessageId> packs = [];
+        while (UnsentCount > 0)
+        {
+            OnPublished(router.Publisher.SendCountedPack(reachLimit, turn, out var id), turn);
+            packs.Add(id);
+        }
+
+        return packs;
+    }
+
     private void SendAlone(EnvelopeBody message, BroadcastPlan plan, TimeSpan? reachLimit, Turn turn)
     {
         // Earlier messages go first, or receivers would have to hold this one back.

@@ -158,7 +158,7 @@ internal sealed class Publisher(
     public void ReportReach(ReachKnown reach)
     {
         if (_awaitingReach.Remove(reach.Id, out var publication))
-            publication.Complete(reach);
+            publication.OnCounted(reach);
     }
 
     /// <summary>Reports to the caller of a large broadcast how much of it other peers have received.</summary>
@@ -220,7 +220,7 @@ internal sealed class Publisher(
         try
         {
             if (publication is AcknowledgedPublication acknowledged)
-                PublishAlone(acknowledged, beginTurn(now));
+                PublishCounted(acknowledged, beginTurn(now));
             else
                 PublishPacked(publication, beginTurn(now));
         }
@@ -264,12 +264,18 @@ internal sealed class Publisher(
             reporter.Update(new BroadcastProgress(message.Payload.Length, message.Payload.Length));
     }
 
-    private void PublishAlone(AcknowledgedPublication publication, Turn turn)
+    private void PublishCounted(AcknowledgedPublication publication, Turn turn)
     {
-        var id = _outbox.SendAlone(publication.Type, publication.Payload, turn, publication.ReachTimeout);
-        _awaitingReach[id] = publication;
-        if (BroadcastTraces.IsEnabled)
-            BroadcastTraces.RecordPublish(id, publication.Type, setup.PeerName);
+        var ids = publication.Batch is { } batch && (batch.Count > 1 || _outbox.Messages.MayBuffer(publication.Type, publication.Payload))
+            ? _outbox.SendCounted(publication.Type, batch, publication.ReachTimeout, turn)
+            : [_outbox.SendAlone(publication.Type, publication.Payload, turn, publication.ReachTimeout)];
+        publication.OpenCounts = ids.Count;
+        foreach (var id in ids)
+        {
+            _awaitingReach[id] = publication;
+            if (BroadcastTraces.IsEnabled)
+                BroadcastTraces.RecordPublish(id, publication.Type, setup.PeerName);
+        }
     }
 
     private void Trace(EnvelopeBody message)

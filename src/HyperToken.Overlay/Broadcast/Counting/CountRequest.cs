@@ -22,6 +22,12 @@ internal sealed class CountRequest(Contact contact, ushort height, Instant asked
     /// <summary>Whether other peers seem to have the message from the contact, and so report to it.</summary>
     public bool HasChildren { get; set; }
 
+    /// <summary>
+    /// Whether the contact has declined a pack. It may still pass on the messages that it accepts, and its count of the last one, which has
+    /// the pack's id, says nothing about the others.
+    /// </summary>
+    public bool HasDeclinedPack { get; set; }
+
     public Instant AskedAt { get; } = askedAt;
 
     public Instant RepeatsAt { get; set; } = askedAt + MaxPause;

@@ -93,6 +93,9 @@ internal sealed class ReachCounts(MessageMemory memory, RollCall rollCall, Count
         if (!TryRecordAnswer(held, request, frame, turn))
             return false;
 
+        if (tally.TryShorten(turn.Now))
+            Schedule(held, turn.Now);
+
         tally.IsTreeInDoubt |= request is { Height: 0, Reached: > 0 } && from.Mode != ContactMode.Leaf;
         Continue(held, turn);
         return !isNeededElsewhere;
@@ -188,6 +191,7 @@ internal sealed class ReachCounts(MessageMemory memory, RollCall rollCall, Count
                 return true;
             case DeclineFrame:
                 tally.Record(request, CountState.Answered, reached: 0);
+                request.HasDeclinedPack = held.Count > 1;
                 return true;
             case HaveFrame or WantFrame when request.IsOpen && !IsForwarding(held):
                 requester.OnNothingOwed(held, request, hasMessage: frame is HaveFrame, turn);

@@ -9,13 +9,20 @@ namespace HyperToken.Overlay.Broadcast.Counting;
 /// <param name="deadline">When the count is reported even if answers are missing.</param>
 internal sealed class ReachTally(Contact? parent, ushort height, Instant deadline)
 {
+    /// <summary>An impatient origin waits this long after the first answer, and this many times as long as that has taken.</summary>
+    private static readonly TimeSpan MinPatience = TimeSpan.FromSeconds(1);
+    private const int PatienceFactor = 5;
+
     private readonly Dictionary<PeerId, CountRequest> _requests = [];
 
     public Contact? Parent => parent;
 
     public ushort Height => height;
 
-    public Instant Deadline => deadline;
+    public Instant Deadline { get; private set; } = deadline;
+
+    /// <summary>When the origin began to count, if it does not wait long for peers that hang. Null after the first answer.</summary>
+    public Instant? ImpatientSince { get; set; }
 
     /// <summary>When the open requests are looked at next.</summary>
     public Instant DueAt { get; set; } = Instant.Never;
@@ -57,7 +64,7 @@ internal sealed class ReachTally(Contact? parent, ushort height, Instant deadlin
             return false;
 
         var earlier = RequestTo(contact);
-        if (earlier is null or { IsOpen: false, Reached: 0 })
+        if (earlier is null or { IsOpen: false, Reached: 0, HasDeclinedPack: false })
         {
             _requests[contact.Id] = new CountRequest(contact, requestedHeight, now);
             OpenRequests++;
@@ -84,7 +91,7 @@ internal sealed class ReachTally(Contact? parent, ushort height, Instant deadlin
     /// <summary>Records what is known of a contact. A late answer still counts, but nothing changes a final count above zero.</summary>
     public void Record(CountRequest request, CountState state, uint reached)
     {
-        if (request is { State: CountState.Answered, Reached: > 0 })
+        if (request is { State: CountState.Answered, Reached: > 0 } or { HasDeclinedPack: true })
             return;
 
         if (request.IsOpen)
@@ -105,6 +112,17 @@ internal sealed class ReachTally(Contact? parent, ushort height, Instant deadlin
         var hasBegun = request.State == CountState.Counting || request.HasChildren;
         IsTreeInDoubt |= hasBegun;
         Record(request, hasBegun ? CountState.Partial : CountState.Answered, request.Reached);
+    }
+
+    /// <summary>Brings the deadline forward once a peer is known to have the message. Returns whether it has.</summary>
+    public bool TryShorten(Instant now)
+    {
+        if (Sum == 0 || ImpatientSince is not { } since)
+            return false;
+
+        ImpatientSince = null;
+        Deadline = Instant.Min(Deadline, now + MinPatience + (PatienceFactor * (now - since)));
+        return true;
     }
 
     public void Close(bool isCutShort)

@@ -20,7 +20,7 @@ internal static class Pack
     public const int MaxBytes = 30 << 10;
 
     /// <summary>Longer messages travel alone, so that short ones can overtake them on a link.</summary>
-    private const int MaxMessageBytes = 8 << 10;
+    public const int MaxMessageBytes = 8 << 10;
 
     /// <summary>Whether a message is short enough to share an envelope.</summary>
     public static bool IsPackable(EnvelopeBody message) => message.Payload.Length + (message.ClientId?.Length ?? 0) <= MaxMessageBytes;

@@ -266,6 +266,34 @@ public sealed class ValidatingNetworkTests
         Assert.Equal([primary], _network.Nodes.Where(node => node != leaf && node.Delivered.Count == 0));
     }
 
+    [Theory]
+    [InlineData(3, 0)]
+    [InlineData(null, 9)]
+    public void A_count_of_a_batch_should_include_only_peers_that_accept_all_of_it(int? rejected, int reached)
+    {
+        Join(10);
+        Others.ToList().ForEach(node => node.Validate(message => message.Payload.Span[0] == rejected ? Junk : MessageVerdict.Accept));
+
+        SendCountedBatch();
+
+        Assert.Equal(reached, Origin.Last<ReachKnown>().Reached);
+    }
+
+    [Fact]
+    public void A_count_of_a_batch_should_not_wait_for_a_peer_that_hangs()
+    {
+        Join(10);
+        var hanging = _network.Nodes[3];
+        _network.CanReach = (from, to) => from != hanging && to != hanging;
+        var began = _network.Now;
+
+        SendCountedBatch();
+
+        Assert.InRange(_network.Now - began, TimeSpan.Zero, TimeSpan.FromSeconds(1.5));
+        Assert.False(Origin.Last<ReachKnown>().IsComplete);
+        Assert.InRange(Origin.Last<ReachKnown>().Reached, 1, 8);
+    }
+
     [Fact]
     public void A_count_should_leave_out_the_peers_that_decline_and_still_be_complete()
     {
@@ -328,6 +356,13 @@ public sealed class ValidatingNetworkTests
 
         Assert.Equal((0, 0, 0), (node.Delivered.Count, node.Counters.PayloadsSent, node.Counters.Missed));
         Assert.All(Others.Skip(1), other => Assert.Single(other.Delivered));
+    }
+
+    private void SendCountedBatch()
+    {
+        ReadOnlyMemory<byte>[] lines = [.. Enumerable.Range(0, 8).Select(number => new[] { (byte)number })];
+        Origin.Do(peer => peer.Run(turn => peer.Peer.Outbox.SendCounted("line", lines, TimeSpan.FromSeconds(30), turn), _network.Now));
+        _network.RunUntil(Origin.Has<ReachKnown>);
     }
 
     private void Join(int peers, PeerSettings? settings = null)
