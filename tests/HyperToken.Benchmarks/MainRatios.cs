@@ -6,7 +6,9 @@ using HyperToken.Benchmarks.Orders;
 using HyperToken.Benchmarks.Overload;
 using HyperToken.Benchmarks.Publishing;
 using HyperToken.Benchmarks.Requests;
+using HyperToken.Benchmarks.Shell;
 using HyperToken.Benchmarks.Steady;
+using HyperToken.Benchmarks.Upkeep;
 
 namespace HyperToken.Benchmarks;
 
@@ -60,7 +62,7 @@ internal static class MainRatios
         await foreach (var ratio in RecordsRun.MeasureAsync(options.Rounds).Concat(RequestsRun.MeasureAsync(options.Rounds)))
             isFine &= Judge(ratio, results.Find("figure", ratio.Name, "ratio"));
 
-        await foreach (var ratio in ChannelsRun.MeasureAsync(options.Rounds))
+        await foreach (var ratio in ChannelsRun.MeasureAsync(options.Rounds).Concat(ShellRun.MeasureAsync(options.Rounds)))
             isFine &= Judge(ratio, results.Find("figure", ratio.Name, "ratio"));
 
         var start = await KeeperRun.MeasureStartAsync();

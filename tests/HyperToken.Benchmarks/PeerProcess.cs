@@ -3,15 +3,27 @@ using System.Text.Json.Nodes;
 
 namespace HyperToken.Benchmarks;
 
-/// <summary>A process of <c>hypertoken peer</c> on loopback.</summary>
-internal sealed class PeerProcess(string program, params string[] args) : IDisposable
+/// <summary>A process of the command that prints JSON.</summary>
+internal sealed class PeerProcess : IDisposable
 {
-    private readonly Process _process = Process.Start(
-        new ProcessStartInfo(program, ["peer", "--listen", "127.0.0.1:0", "--json", .. args])
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-        })!;
+    private readonly Process _process;
+
+    /// <summary>Starts <c>hypertoken peer</c> on loopback.</summary>
+    public PeerProcess(string program, params string[] args)
+        : this(new ProcessStartInfo(program, ["peer", "--listen", "127.0.0.1:0", "--json", .. args]))
+    {
+    }
+
+    public PeerProcess(ProcessStartInfo start)
+    {
+        start.RedirectStandardInput = true;
+        start.RedirectStandardOutput = true;
+        _process = Process.Start(start)!;
+    }
+
+    public int Id => _process.Id;
+
+    public StreamWriter Input => _process.StandardInput;
 
     public TimeSpan CpuTime => _process.TotalProcessorTime;
 
@@ -40,7 +52,7 @@ internal sealed class PeerProcess(string program, params string[] args) : IDispo
                 return printed;
         }
 
-        throw new InvalidOperationException($"{program} has ended before the event '{name}'.");
+        throw new InvalidOperationException($"{_process.StartInfo.FileName} has ended before the event '{name}'.");
     }
 
     public void Dispose()

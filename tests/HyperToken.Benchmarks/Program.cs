@@ -16,8 +16,10 @@ using HyperToken.Benchmarks.Orders;
 using HyperToken.Benchmarks.Overload;
 using HyperToken.Benchmarks.Publishing;
 using HyperToken.Benchmarks.Requests;
+using HyperToken.Benchmarks.Shell;
 using HyperToken.Benchmarks.SlowLinks;
 using HyperToken.Benchmarks.Steady;
+using HyperToken.Benchmarks.Upkeep;
 
 switch (args)
 {
@@ -91,6 +93,10 @@ switch (args)
         return await StartRun.RunAsync(program, other);
     case ["upkeep", ..]:
         return UpkeepReport.Run(args[1..]);
+    case ["live-upkeep"]:
+        return await LiveUpkeepRun.RunAsync();
+    case ["shell", ..]:
+        return await ShellRun.RunAsync(args[1..]);
     case ["ratios", ..]:
         return await MainRatios.RunAsync(args[1..]);
     case ["compare", ..]:

@@ -13,8 +13,10 @@ using HyperToken.Benchmarks.Orders;
 using HyperToken.Benchmarks.Overload;
 using HyperToken.Benchmarks.Publishing;
 using HyperToken.Benchmarks.Requests;
+using HyperToken.Benchmarks.Shell;
 using HyperToken.Benchmarks.SlowLinks;
 using HyperToken.Benchmarks.Steady;
+using HyperToken.Benchmarks.Upkeep;
 
 namespace HyperToken.Benchmarks;
 
@@ -43,6 +45,8 @@ internal static class Usage
               overload [OPTIONS]         what comes of it when all nodes publish as fast as they can
               steady [NUMBERS]           what a delivery costs at a steady rate
               upkeep [PEERS]             bytes by kind of frame: idle, quiet and joining peers (PEERS: {UpkeepReport.DefaultPeers})
+              live-upkeep                the bytes of two idle processes of the command, in 16 minutes; needs unshare --net
+              shell [ROUNDS]             hypertoken publish with many lines, and over a slow path (ROUNDS: {ShellRun.DefaultRounds})
               large [OPTIONS]            large messages between peers that are linked by WebSocket: whether all arrive, how fast, and the memory they take
               publish [OPTIONS]          topics with each node in a process of its own, beside DistributedPubSub and NATS
               cluster [OPTIONS]          topics in an Akka cluster, beside Akka.NET's DistributedPubSub on the same nodes

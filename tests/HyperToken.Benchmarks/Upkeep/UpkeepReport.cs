@@ -1,7 +1,7 @@
 using HyperToken.Benchmarks.Publishing;
 using HyperToken.Simulation.Upkeep;
 
-namespace HyperToken.Benchmarks;
+namespace HyperToken.Benchmarks.Upkeep;
 
 /// <summary>Prints what an idle peer, a quiet network and a join cost, by kind of frame.</summary>
 internal static class UpkeepReport
