@@ -5,7 +5,7 @@ using HyperToken.Benchmarks.Publishing;
 
 namespace HyperToken.Benchmarks.Upkeep;
 
-/// <summary>Measures what two idle processes of the command send and receive among embedded servers, all with default settings.</summary>
+/// <summary>Measures what two idle processes of the command, with their default settings, send and receive among embedded servers.</summary>
 internal static class LiveUpkeepRun
 {
     private const int Servers = 38;
@@ -26,7 +26,9 @@ internal static class LiveUpkeepRun
         await IsolatedPeer.IpAsync("link set lo up");
         await IsolatedPeer.IpAsync($"address add {ServerIp}/24 dev lo");
         await File.WriteAllTextAsync("/proc/sys/net/ipv4/ip_forward", "1");
-        using var system = ActorSystem.Create("servers", "akka.loglevel = ERROR");
+
+        // The servers share a machine, so they could not be each other's witnesses, and would all ask the measured peers to dial them.
+        using var system = ActorSystem.Create("servers", "akka.loglevel = ERROR, hypertoken.link.check-reachability = off");
         var seed = await StartServersAsync(system);
         using var leaf = await IsolatedPeer.StartAsync(subnet: 1, "--leaf", "--join", seed);
         using var server = await IsolatedPeer.StartAsync(subnet: 2, "--listen", "10.77.2.2:4100", "--open", "--join", seed);
