@@ -283,6 +283,7 @@ public sealed class HyperTokenExtension : IExtension
                 StoresBroadcasts = settings.Log.Path is not null,
                 IsInClosedCluster = isInClosedCluster,
                 ChecksReachability = (listensOnNetwork || !self.IsDialable) && settings.Link.ChecksReachability,
+                MayLoseFrames = (listensOnNetwork || !self.IsDialable) && options.Cluster is null,
                 LocalAddress = options.LearnsAddress && CanLearn(self.Address) ? self.Address : null,
                 MaxCostlyLinks = listensOnNetwork ? settings.MaxLinks : 0,
             },

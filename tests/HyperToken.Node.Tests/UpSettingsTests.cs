@@ -5,7 +5,6 @@ using HyperToken.Node.Logs;
 using HyperToken.Node.Up;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Supernode;
-using HyperToken.Simulation.Scenarios;
 
 namespace HyperToken.Node.Tests;
 
@@ -88,14 +87,12 @@ public sealed class UpSettingsTests
     }
 
     [Fact]
-    public void The_low_latency_example_should_have_the_values_that_its_scenario_checks()
+    public void The_low_latency_example_should_send_extra_copies_without_any_loss()
     {
         var config = UpSettings.MergeConfig(Repository.PathOf("hocon/low-latency.conf"), null, null, null, null, null);
         var live = HyperTokenSettings.Create(config).Peer;
-        var simulated = Scenario.Load("low-latency").ToOptions()[0];
 
-        Assert.Equal(simulated.ExtraCopies, live.Broadcast.Tree.ExtraCopies);
-        Assert.Equal(simulated.SupernodesPerLeaf, live.Supernode.SupernodesPerLeaf);
+        Assert.Equal((4, 5), (live.Broadcast.Tree.ExtraCopies, live.Supernode.SupernodesPerLeaf));
     }
 
     [Fact]

@@ -17,7 +17,7 @@ public sealed class DependencyTests
     private static readonly string[] Layers =
     [
         Core, "LifeCycle", "Strategy", "Identity", "Ordering", "Wire", "Kademlia", "Handshake", "Keepers",
-        "Supernode", "Records", "Broadcast", "Claims", "Reachability", "Joining", "Peer",
+        "Supernode", "Records", "Broadcast", "Claims", "Reachability", "Loss", "Joining", "Peer",
     ];
 
     /// <summary>Types that lower layers may use, down to the named one, each with its reason. Subtypes are included.</summary>

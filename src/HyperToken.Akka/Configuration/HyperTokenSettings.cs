@@ -340,7 +340,7 @@ public sealed record HyperTokenSettings
         return new TreeSettings
         {
             FanOut = reader.Int("fan-out", 1, 255),
-            ConfiguredExtraCopies = reader.IntIfSet("extra-copies", 0, 255),
+            ConfiguredExtraCopies = reader.IntOrDefault("extra-copies", 0, 255),
             DelegateSample = reader.Int("delegate-sample", 1, 255),
             Offers = reader.Int("offers", 1, 255),
             MinPerHalf = reader.Int("min-per-half", 1, 255),

@@ -45,7 +45,7 @@ internal static class SupernodeSection
             ElectionDelay = reader.Duration("election-delay", MinInterval, TimeSpan.FromHours(1), presetSettings.ElectionDelay),
             MaxLeaves = reader.Int("max-leaves", 1, 10_000, presetSettings.MaxLeaves),
             MaxStandbyLeaves = reader.Int("max-standby-leaves", 0, 20_000, presetSettings.MaxStandbyLeaves),
-            SupernodesPerLeaf = reader.Int("supernodes-per-leaf", 1, 16, presetSettings.SupernodesPerLeaf),
+            ConfiguredSupernodesPerLeaf = reader.IntOrDefault("supernodes-per-leaf", 1, 16),
             MeshFanOut = reader.Int("mesh-fan-out", 1, 255, presetSettings.MeshFanOut),
             MinSupernodes = reader.Int("min-supernodes", 1, 1_000_000, presetSettings.MinSupernodes),
             LeavesPerSupernode = reader.Int("leaves-per-supernode", 1, 1_000_000, presetSettings.LeavesPerSupernode),

@@ -63,7 +63,6 @@ internal sealed class SimulateHelp(IReadOnlyList<Option> inputOutputOptions, Opt
 
         Output:
           Tables, JSON or CSV go to standard output after the last run; progress and errors go to standard error.
-          As tables, seed-batch then repeats its runs with the low-latency preset, and ends with a table that compares them.
           The progress includes the main figures of each run that ends.
           Ctrl-C stops the current runs. The results so far are printed, and unfinished runs are marked.
 

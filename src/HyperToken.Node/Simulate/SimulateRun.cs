@@ -37,9 +37,6 @@ internal sealed class SimulateRun(
             return ExitCode.Interrupted;
         }
 
-        if (settings.Comparison is { } comparison)
-            Compare(results, comparison, stop);
-
         return plotsSucceeded && reportSucceeded && isWithinLimits ? ExitCode.Success : ExitCode.Failure;
     }
 
@@ -62,15 +59,6 @@ internal sealed class SimulateRun(
         var swept = Sweep.Of(settings.Runs);
         return [.. RunBatch(Options, stop).Select((result, i) =>
             result with { Case = settings.Runs[i].Case, Swept = Sweep.ValuesOf(settings.Runs[i], swept) })];
-    }
-
-    /// <summary>The preset's runs come last, so that nobody has to wait for them to see the others.</summary>
-    private void Compare(IReadOnlyList<SimulationResult> results, PresetComparison comparison, CancellationToken stop)
-    {
-        error.WriteLine("The same runs follow with the low-latency preset, for one more table. Ctrl-C skips them.");
-        var withPreset = RunBatch(comparison.PresetRuns, stop);
-        output.Write($"\n{PresetComparison.Format(results, withPreset)}");
-        output.Flush();
     }
 
     private IReadOnlyList<SimulationResult> RunBatch(IReadOnlyList<SimulationOptions> runs, CancellationToken stop)

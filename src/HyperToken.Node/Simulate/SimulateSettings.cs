@@ -1,6 +1,5 @@
 using HyperToken.Simulation.Options;
 using HyperToken.Simulation.Options.Settings;
-using HyperToken.Simulation.Reports;
 using HyperToken.Simulation.Scenarios;
 
 namespace HyperToken.Node.Simulate;
@@ -22,9 +21,6 @@ internal sealed record SimulateSettings
 
     /// <summary>The file for the report; null for none.</summary>
     public ReportFile? Report { get; init; }
-
-    /// <summary>The further runs for the last table of <c>seed-batch</c>; null for none. JSON and CSV have no such table.</summary>
-    public PresetComparison? Comparison { get; init; }
 
     /// <summary>Combines the command line and the scenario; the command line takes precedence.</summary>
     /// <param name="scenario">The name or path of a scenario; null to run what the command line describes.</param>
@@ -51,7 +47,6 @@ internal sealed record SimulateSettings
             return new SimulateSettings
             {
                 Runs = runs,
-                Comparison = format == OutputFormat.Tables ? PresetComparison.For(scenario, [.. runs.Select(each => each.Options)]) : null,
                 Format = format,
                 Plots = plotFolder,
                 Title = TitleOf(loaded),

@@ -13,8 +13,8 @@ namespace HyperToken.Overlay.Broadcast;
 /// epidemic frames without hops left, which every peer delivers, and only peers that send extra copies themselves pass on.
 /// </summary>
 /// <remarks>
-/// Unless the user has set a <c>fanOut</c>, only supernodes send them, to each other. A frame that a supernode misses delays all its
-/// leaves, and beside their payloads a few more cost little.
+/// Unless the user has set a <c>fanOut</c>, all peers send them while the network loses frames. Otherwise only supernodes do, to each
+/// other. A frame that a supernode misses delays all its leaves, and beside their payloads a few more cost little.
 /// </remarks>
 internal sealed class ExtraCopies(
     int? fanOut, Congestion congestion, BroadcastSignatures signatures, RandomSource random, PeerCounters counters, PeerScratch scratch)
@@ -23,27 +23,30 @@ internal sealed class ExtraCopies(
     public const int MaxBytes = 2 << 10;
 
     private const int LeavesPerCopy = 36;
+    private const int FanOutUnderLoss = 4;
 
     private static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(1);
 
     /// <summary>Whether leaves and their standby supernodes send each other copies too.</summary>
-    public bool IncludeLeaves => fanOut is not null;
+    public bool IncludeLeaves(PeerNeighbours neighbours) => FanOutOfAll(neighbours) is not null;
 
     public static bool IsExtraCopy(in HopHeader header) => header is { Plan: BroadcastPlan.Epidemic, TimeToLive: 0 };
 
     /// <summary>Whether other peers with these settings may have sent copies of a message.</summary>
-    public static bool MayRace(TreeSettings settings, BroadcastPlan plan, HeldMessage held, Instant now) =>
-        (settings.ConfiguredExtraCopies is { } count ? count > 0 : plan == BroadcastPlan.Supernode) && IsSmallAndFresh(held, now);
+    public static bool MayRace(TreeSettings settings, BroadcastPlan plan, HeldMessage held, Turn turn) =>
+        (settings.ConfiguredExtraCopies is { } count ? count > 0 : plan == BroadcastPlan.Supernode || turn.Neighbours.IsLossy)
+        && IsSmallAndFresh(held, turn.Now);
 
     public bool AreWanted(HeldMessage held, Instant now) => IsSmallAndFresh(held, now) && !congestion.IsCongested;
 
     /// <summary>Whether this peer sends copies under a plan. By default it sends none with regions, which they would cross.</summary>
     public bool AreSentFor(BroadcastPlan plan, PeerNeighbours neighbours) =>
-        fanOut is not null || (plan != BroadcastPlan.Tree && neighbours is { Role.PrimaryLeaves.Count: > 0, Region.IsSet: false });
+        FanOutOfAll(neighbours) is not null
+        || (plan != BroadcastPlan.Tree && neighbours is { Role.PrimaryLeaves.Count: > 0, Region.IsSet: false });
 
     public void SendToRandomContacts(HeldMessage held, in PeerId origin, Contact from, Turn turn)
     {
-        var count = fanOut ?? (turn.Neighbours.Role!.PrimaryLeaves.Count / LeavesPerCopy);
+        var count = FanOutOfAll(turn.Neighbours) ?? (turn.Neighbours.Role!.PrimaryLeaves.Count / LeavesPerCopy);
         if (count == 0 || !AreWanted(held, turn.Now))
             return;
 
@@ -69,6 +72,9 @@ internal sealed class ExtraCopies(
             counters.PayloadsSent += held.Count;
         }
     }
+
+    /// <summary>Returns null if only supernodes send copies.</summary>
+    private int? FanOutOfAll(PeerNeighbours neighbours) => fanOut ?? (neighbours.IsLossy ? FanOutUnderLoss : null);
 
     private static bool IsSmallAndFresh(HeldMessage held, Instant now) =>
         held is { IsChunk: false, Length: <= MaxBytes } && held.AgeAt(now) < MaxAge;

@@ -132,7 +132,7 @@ internal sealed class Forwarder(
             return 0;
 
         var sentTo = LeafService.SendToPrimaryLeaves(held, congestion.PacingForLeaves(held, turn.Now), primaries, origin, from, turn);
-        var asCopies = ExtraCopies is { IncludeLeaves: true } && ExtraCopies.AreWanted(held, turn.Now);
+        var asCopies = ExtraCopies?.IncludeLeaves(turn.Neighbours) == true && ExtraCopies.AreWanted(held, turn.Now);
         var extra = LeafService.SendToStandbyLeaves(held, standbys, origin, from, asCopies, turn);
         congestion.OnSentToLeaves((long)(sentTo + extra) * held.Length, turn.Now);
         counters.PayloadsSent += (sentTo + extra) * held.Count;

@@ -5,6 +5,7 @@ using HyperToken.Overlay.Broadcast.Tree;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.LifeCycle;
+using HyperToken.Overlay.Loss;
 using HyperToken.Overlay.Peer.Channels;
 using HyperToken.Overlay.Reachability;
 using HyperToken.Overlay.Records;
@@ -23,6 +24,7 @@ internal sealed class PeerFeatures
     private readonly PeerSettings _settings;
     private readonly LookupStarter _lookups;
     private readonly SeenCache _seen;
+    private readonly RandomSource _random;
     private readonly Func<ChannelExchange> _createChannels;
 
     // These start on first use, because most simulated peers never need them.
@@ -30,6 +32,7 @@ internal sealed class PeerFeatures
     private RequestExchange? _requests;
     private ClaimExchange? _claims;
     private Witness? _witness;
+    private LossMeter? _lossMeter;
 
     private IPeerFeature[] _features;
     private ClaimHosting _claimHosting = ClaimHosting.None;
@@ -56,6 +59,7 @@ internal sealed class PeerFeatures
         _neighbours = neighbours;
         _lookups = lookups;
         _seen = seen;
+        _random = random;
         _signer = authentication.Signer;
         AbsentKeepers = new AbsentKeepers(self.Id);
 
@@ -95,6 +99,10 @@ internal sealed class PeerFeatures
                 CurrentStrategy = () => Strategy.Current,
             });
         }
+
+        // Extra copies would cross regions, whose traffic costs money.
+        if (settings is { MayLoseFrames: true, Broadcast.Tree.ConfiguredExtraCopies: null } && !neighbours.Region.IsSet)
+            _lossMeter = Start(new LossMeter(memory, random));
 
         if (settings.MaxCostlyLinks > 0)
         {
@@ -200,6 +208,7 @@ internal sealed class PeerFeatures
         KeepClaimFrame or FindClaimsFrame or KeptClaimsFrame or ClaimDigestFrame or CompareClaimsFrame or ClaimRangesFrame => Claims,
         DialBackFrame => _witness ??= Start(new Witness(_settings.ChecksReachability, _lookups.Counters) { Filter = DialFilter }),
         DialBackResultFrame => Reachability,
+        LossProbeFrame => _lossMeter ??= Start(new LossMeter(memory: null, _random)),
         _ => null,
     };
 

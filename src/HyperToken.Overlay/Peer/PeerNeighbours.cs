@@ -46,6 +46,9 @@ internal sealed class PeerNeighbours
     /// <summary>The links that channels use. Null until the peer has met a channel.</summary>
     internal Channels.ChannelLinks? ChannelLinks { get; set; }
 
+    /// <summary>Whether the network loses enough frames for <see cref="Broadcast.ExtraCopies"/> to pay off.</summary>
+    internal bool IsLossy { get; set; }
+
     /// <summary>Whether the peer is a leaf, which relies on supernodes.</summary>
     internal bool IsLeaf => Role is { IsLeaf: true };
 

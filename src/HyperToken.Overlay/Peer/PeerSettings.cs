@@ -106,6 +106,9 @@ public sealed record PeerSettings
     /// <summary>Whether the peer asks others to dial it, and dials those that ask. The host turns this on for peers on a network.</summary>
     internal bool ChecksReachability { get; init; }
 
+    /// <summary>Whether the peer's links may lose frames. The host turns this on for peers on a network, outside a cluster.</summary>
+    internal bool MayLoseFrames { get; init; }
+
     /// <summary>The address of the peer's listener, if the peer may advertise another one that it finds. Otherwise null.</summary>
     internal string? LocalAddress { get; init; }
 

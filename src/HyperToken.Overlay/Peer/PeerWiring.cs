@@ -39,7 +39,7 @@ internal static class PeerWiring
         // The role decides whether the peer is in the mesh of supernodes, which determines its contact record and how broadcasts
         // reach it.
         RoleStarted or RoleFrameReceived => PeerPart.Role,
-        LinksInUse => PeerPart.Role,
+        LinksInUse or Loss.LossChanged => PeerPart.Role,
         MeshEntered => PeerPart.Peer | PeerPart.Role,
         RolePublished or MeshWanted or NeighboursWanted or SupernodeAnswered => PeerPart.Peer,
         SendQueuesWanted => PeerPart.Links,

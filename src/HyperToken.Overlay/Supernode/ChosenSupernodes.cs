@@ -14,6 +14,9 @@ internal sealed class ChosenSupernodes
 {
     private const int MaxUnanswered = 3;
 
+    /// <summary>Each supernode then sends the leaf every small message, and the fastest copy counts.</summary>
+    private const int WantedUnderLoss = 5;
+
     /// <summary>The number of requests per heartbeat interval if a supernode does not answer.</summary>
     private const int RequestsPerHeartbeat = 4;
 
@@ -62,6 +65,9 @@ internal sealed class ChosenSupernodes
     /// <summary>The leaf's own score, and whether it could become a supernode.</summary>
     public (float Score, bool IsEligible) OwnRating { get; set; }
 
+    /// <inheritdoc cref="PeerNeighbours.IsLossy"/>
+    public bool IsLossy { get; set; }
+
     /// <summary>If so, the leaf tells its supernodes half of its score, so that they promote a dialable leaf first.</summary>
     public bool MayBeUndialable { get; set; }
 
@@ -91,6 +97,8 @@ internal sealed class ChosenSupernodes
     public IEnumerable<SupernodeLoad> Loads =>
         _all.Where(attachment => attachment.IsAttached).Select(attachment => attachment.Load);
 
+    private int Wanted => IsLossy ? _settings.ConfiguredSupernodesPerLeaf ?? WantedUnderLoss : _settings.SupernodesPerLeaf;
+
     private TimeSpan FullExpiry => FullExpiryHeartbeats * _settings.HeartbeatInterval;
 
     public bool Contains(in PeerId id) => Find(id) is not null;
@@ -99,7 +107,7 @@ internal sealed class ChosenSupernodes
 
     public void RegisterUntilEnough(SupernodeDirectory directory, Turn turn)
     {
-        while (_all.Count < _settings.SupernodesPerLeaf && PickAnother(directory, turn) is { } known)
+        while (_all.Count < Wanted && PickAnother(directory, turn) is { } known)
             AddAndRegister(known, isPrimary: !HasPrimary && !_all.Exists(attachment => attachment.WantsPrimary), directory, turn);
 
         ChoosePrimary(directory, turn);
@@ -238,7 +246,7 @@ internal sealed class ChosenSupernodes
 
         // At most one of these is true, because a foreign primary is itself a supernode in another region.
         var lacksLocalPrimary = IsForeign(primary.Contact, turn);
-        var lacksForeign = _settings.SupernodesPerLeaf > 1 && !_all.Exists(attachment => IsForeign(attachment.Contact, turn));
+        var lacksForeign = Wanted > 1 && !_all.Exists(attachment => IsForeign(attachment.Contact, turn));
         if (lacksLocalPrimary
             && StandbysWithCapacity(turn.Now).FirstOrDefault(attachment => !IsForeign(attachment.Contact, turn)) is { } standby)
             SendRegister(standby, isPrimary: true, turn);
@@ -266,14 +274,14 @@ internal sealed class ChosenSupernodes
 
     private void Exchange(SupernodeDirectory directory, Turn turn)
     {
-        if (Count == 1 || Count < _settings.SupernodesPerLeaf || PickAnother(directory, turn) is not { } other)
+        if (Count == 1 || Count < Wanted || PickAnother(directory, turn) is not { } other)
             return;
 
         var fullest = _all.Where(attachment => attachment != _primary).Max(attachment => attachment.LeafCount);
         var load = other.PrimaryLeaves + other.StandbyLeaves;
 
         // The bootstrap peer gets every leaf first, and has to lose them quickly.
-        var isFarLessLoaded = 2 * (load + _settings.SupernodesPerLeaf) < fullest;
+        var isFarLessLoaded = 2 * (load + Wanted) < fullest;
         if (LeafBalance.IsWorthMoving(from: fullest, to: load) && (isFarLessLoaded || _random.Next(ExchangeOneIn) == 0))
             AddAndRegister(other, isPrimary: false, directory, turn);
     }
@@ -408,7 +416,7 @@ internal sealed class ChosenSupernodes
     private bool DropSurplus(Turn turn)
     {
         var any = false;
-        while (Count > _settings.SupernodesPerLeaf)
+        while (Count > Wanted)
         {
             var surplus = _all
                 .Where(attachment => attachment.IsAttached && attachment != _primary)

@@ -139,6 +139,9 @@ public sealed class SupernodeComponent
             case AddressFound found when found.Outdates(Self):
                 _own.MoveTo(found.Address, output);
                 break;
+            case Loss.LossChanged loss:
+                _leaf.Supernodes.IsLossy = loss.IsLossy;
+                break;
             case ReachabilityInDoubt:
                 _leaf.Supernodes.MayBeUndialable = true;
                 break;

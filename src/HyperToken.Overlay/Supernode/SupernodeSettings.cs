@@ -52,10 +52,20 @@ public sealed record SupernodeSettings
     public int MaxLeaves { get; init; } = 100;
 
     /// <summary>The maximum number of standby leaves of a supernode, 0 to 20,000. They get only message ids from it.</summary>
-    public int MaxStandbyLeaves { get; init; } = 200;
+    public int MaxStandbyLeaves { get; init; } = 400;
 
-    /// <summary>The number of supernodes that a leaf attaches to, 1 to 16: one primary and the rest standbys.</summary>
-    public int SupernodesPerLeaf { get; init; } = 3;
+    /// <summary>
+    /// The number of supernodes that a leaf attaches to, 1 to 16: one primary and the rest standbys. Unless it is set, it is 3, and 5 while
+    /// the network loses frames.
+    /// </summary>
+    public int SupernodesPerLeaf
+    {
+        get => ConfiguredSupernodesPerLeaf ?? 3;
+        init => ConfiguredSupernodesPerLeaf = value;
+    }
+
+    /// <summary>Null unless <see cref="SupernodesPerLeaf"/> was set.</summary>
+    internal int? ConfiguredSupernodesPerLeaf { get; init; }
 
     /// <summary>The number of subtrees into which a supernode divides the other supernodes for a broadcast, 1 to 255.</summary>
     public int MeshFanOut { get; init; } = 24;

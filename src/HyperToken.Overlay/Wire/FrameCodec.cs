@@ -106,6 +106,7 @@ public static class FrameCodec
             ProtocolFrame other => Head(EncodeMessage(other.Kind, other.Content)),
             DialBackFrame request => Head(EncodeMessage(FrameKind.DialBack, request.ToMessage())),
             DialBackResultFrame result => Head(EncodeMessage(FrameKind.DialBackResult, result.ToMessage())),
+            LossProbeFrame probe => Head(EncodeMessage(FrameKind.LossProbe, probe.ToMessage())),
         };
     }
 
@@ -234,6 +235,8 @@ public static class FrameCodec
                 return DecodeMessage(encoded, DialBack.Parser, DialBackFrame.FromMessage, out frame);
             case FrameKind.DialBackResult:
                 return DecodeMessage(encoded, DialBackResult.Parser, DialBackResultFrame.FromMessage, out frame);
+            case FrameKind.LossProbe:
+                return DecodeMessage(encoded, LossProbe.Parser, LossProbeFrame.FromMessage, out frame);
             case FrameKind.Channel:
                 return ChannelFrame.Decode(encoded, out frame);
             case FrameKind.Visit:

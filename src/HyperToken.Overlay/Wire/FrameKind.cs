@@ -147,4 +147,7 @@ public enum FrameKind : byte
 
     /// <summary>In a channel: answers a <see cref="ListMembers"/>. Protobuf.</summary>
     MemberList = 58,
+
+    /// <summary>Measures lost frames, or answers that. Protobuf. Sent only to peers that advertise support in their hello.</summary>
+    LossProbe = 59,
 }

@@ -61,7 +61,10 @@ internal enum LinkAbilities : ulong
     /// <summary><see cref="ChannelFrame"/>. Peers without this flag are neither keepers nor carriers of channels.</summary>
     Channels = 131072,
 
-    All = Required | RefusalCauses | Verdicts | Channels,
+    /// <summary><see cref="LossProbeFrame"/>.</summary>
+    LossProbes = 262144,
+
+    All = Required | RefusalCauses | Verdicts | Channels | LossProbes,
 
     /// <summary>
     /// Broadcasts without a signature, from other members of a <see cref="Broadcast.Signatures.ClosedCluster"/>. It depends on settings, so

@@ -191,8 +191,8 @@ internal static class JoinedNetwork
         // Claims affect joining only through the hostile keepers, whose ids lie next to the claims' keys.
         Claims = run.HostileKeepers > 0 ? run.Claims : 0,
         Plan = run.EffectivePlan,
-        ExtraCopies = run.ExtraCopies,
-        SupernodesPerLeaf = run.SupernodesPerLeaf,
+        ExplicitExtraCopies = run.ExplicitExtraCopies,
+        ExplicitSupernodesPerLeaf = run.ExplicitSupernodesPerLeaf,
         StandardSupernodes = run.StandardSupernodes,
         LiveTimeouts = run.LiveTimeouts,
         ExplicitK = run.ExplicitK,

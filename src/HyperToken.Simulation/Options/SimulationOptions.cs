@@ -246,11 +246,20 @@ public sealed record SimulationOptions
     /// <summary>The maximum number of hops of a broadcast, 1 to 255. The tree and supernode plans always allow 64.</summary>
     public int TimeToLive { get; init; } = 10;
 
-    /// <summary>The maximum number of random contacts that also get each small broadcast of the tree or supernode plan, 0 to 255.</summary>
-    public int ExtraCopies { get; init; }
+    /// <summary>
+    /// The maximum number of random contacts that also get each small broadcast of the tree or supernode plan, 0 to 255. Unless it is set,
+    /// peers send such copies while they measure a loss of frames.
+    /// </summary>
+    public int ExtraCopies { get => ExplicitExtraCopies ?? 0; init => ExplicitExtraCopies = value; }
 
-    /// <summary>The number of supernodes that a leaf attaches to, 1 to 16.</summary>
-    public int SupernodesPerLeaf { get; init; } = 3;
+    /// <summary>The user's <see cref="ExtraCopies"/>, or null.</summary>
+    internal int? ExplicitExtraCopies { get; init; }
+
+    /// <summary>The number of supernodes that a leaf attaches to, 1 to 16. Unless it is set, a leaf takes more under loss.</summary>
+    public int SupernodesPerLeaf { get => ExplicitSupernodesPerLeaf ?? 3; init => ExplicitSupernodesPerLeaf = value; }
+
+    /// <summary>The user's <see cref="SupernodesPerLeaf"/>, or null.</summary>
+    internal int? ExplicitSupernodesPerLeaf { get; init; }
 
     /// <summary>The random seed. It determines ids, links, losses and all other choices.</summary>
     public ulong Seed { get; init; } = 1;

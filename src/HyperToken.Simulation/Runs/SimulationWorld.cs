@@ -227,8 +227,9 @@ internal static class PeerSettingsOfRun
             Strategy = Topologies.StrategyOf(options.Topology),
             Supernode = options.SupernodePreset.Settings with
             {
-                SupernodesPerLeaf = options.SupernodesPerLeaf,
-                MaxStandbyLeaves = options.SupernodePreset.Settings.MaxLeaves * (options.SupernodesPerLeaf - 1),
+                ConfiguredSupernodesPerLeaf = options.ExplicitSupernodesPerLeaf,
+                MaxStandbyLeaves = options.SupernodePreset.Settings.MaxLeaves * (options.ExplicitSupernodesPerLeaf - 1)
+                    ?? options.SupernodePreset.Settings.MaxStandbyLeaves,
             },
             Kademlia = ApplyUndefended(KademliaSettings.Of(options.ExplicitK, options.ExplicitAlpha), options.Undefended) with
             {
@@ -251,7 +252,7 @@ internal static class PeerSettingsOfRun
                     MinTimeout = options is { Processing: null, LiveTimeouts: false }
                         ? TimeSpan.FromMilliseconds(20)
                         : settings.Broadcast.Tree.MinTimeout,
-                    ConfiguredExtraCopies = options.ExtraCopies > 0 ? options.ExtraCopies : null,
+                    ConfiguredExtraCopies = options.ExplicitExtraCopies,
                     PeersPerCheck = options.Undefended ? 0 : settings.Broadcast.Tree.PeersPerCheck,
                     DialRoundTrips = options.DialCost ? settings.Broadcast.Tree.DialRoundTrips : 0,
                 },
@@ -261,6 +262,8 @@ internal static class PeerSettingsOfRun
             Records = settings.Records with { AcceptsUnsigned = true },
             ModelOfKeys = static id => new ModelledKeys(id),
             ChecksReachability = options.HasFirewalls,
+            // Links that are free and lose nothing are like those inside one process, and a million peers have no memory to spare.
+            MayLoseFrames = options.DialCost || options.Loss > 0,
             MaxCostlyLinks = options.DialCost ? options.MaxLinks ?? SimulationOptions.LiveMaxLinks : 0,
             MaxNaiveLinks = isMesh ? Math.Max(settings.MaxNaiveLinks, options.Peers) : settings.MaxNaiveLinks,
         };

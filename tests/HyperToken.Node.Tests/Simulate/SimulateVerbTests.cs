@@ -165,31 +165,10 @@ public sealed class SimulateVerbTests
     {
         var (exitCode, output, error, runs) = await RunAsync("--scenario", "seed-batch", "--seed", "5", "--loss", "0");
 
-        Assert.Equal(0, exitCode);
-        Assert.StartsWith("The same runs follow with the low-latency preset", error);
+        Assert.Equal((0, "", 7), (exitCode, error, runs.Count));
         Assert.All(runs, run => Assert.Equal((5UL, 0.0, 50), (run.Seed, run.Loss, run.Broadcasts)));
         Assert.StartsWith("seed-batch: ", output);
     }
-
-    [Fact]
-    public async Task The_benchmark_of_the_design_should_end_with_the_estimates_beside_the_defaults_and_the_preset()
-    {
-        var (_, output, _, runs) = await RunAsync("--scenario", "seed-batch");
-
-        Assert.Equal(runs.Take(7).Select(run => run with { ExtraCopies = 4, SupernodesPerLeaf = 5 }), runs.Skip(7));
-        var table = output.Split("with the low-latency preset:\n\n")[1].Trim().Split('\n');
-        Assert.Matches("^peers +topology +p99 ms: expected +defaults +preset ", table[0]);
-        Assert.Matches("^10000 +supernode +~300 ", table[^2]);
-        Assert.Contains("hocon/low-latency.conf", table[^1]);
-    }
-
-    [Theory]
-    [InlineData("--json")]
-    [InlineData("--csv")]
-    [InlineData("--extra-copies=2")]
-    [InlineData("--loss=5%")]
-    public async Task The_preset_should_not_run_for_scripts_or_where_the_table_would_be_wrong(string option) =>
-        Assert.Equal(7, (await RunAsync("--scenario", "seed-batch", option)).Runs.Count);
 
     [Fact]
     public async Task The_words_of_the_other_verbs_and_units_should_mean_the_same_as_the_plain_forms()

@@ -153,6 +153,7 @@ internal static class GoldenFrames
             "012508ac0210ad0218072005280230014001"),
         [FrameKind.DialBack] = (new DialBackFrame(300, "ws://a"), "012608ac02120677733a2f2f61"),
         [FrameKind.DialBackResult] = (new DialBackResultFrame(300, DialBackOutcome.Unreachable), "012708ac021002"),
+        [FrameKind.LossProbe] = (new LossProbeFrame(300, IsAnswer: true, Estimate: 0.5f, IsLate: true), "013b08ac0210011d0000003f2001"),
         [FrameKind.Channel] = (
             new ChannelFrame(ChannelId.Read(A.ToByteArray()), new WantFrame(ForAll.Id)),
             "0132000102030405060708090a0b0c0d0e0f010de3a3d2c88555556d4d4180017dd7e14d"),

@@ -17,6 +17,12 @@ public sealed class LowLatencyTests
     }
 
     [Theory]
+    [InlineData(Topology.Kademlia)]
+    [InlineData(Topology.Supernode)]
+    public void A_network_without_loss_sends_one_copy(Topology topology) =>
+        Assert.InRange(new GossipSimulator(SmallRun(topology).Options with { Threads = 1, Loss = 0 }).Run().CopiesPerPeer!.Value, 1, 1.05);
+
+    [Theory]
     [InlineData(Topology.Kademlia, 50)]
     [InlineData(Topology.Supernode, 10)]
     public void Extra_copies_stop_on_congested_lines(Topology topology, int rate)

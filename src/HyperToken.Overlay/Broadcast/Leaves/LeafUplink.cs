@@ -118,7 +118,7 @@ internal sealed class LeafUplink
             _congestion.Unconfirmed.Add(held.Count, held.Length);
 
         Send(pending, turn);
-        if (held.Reach is null && turn.Neighbours.Role is { } role && ExtraCopies is { IncludeLeaves: true })
+        if (held.Reach is null && turn.Neighbours.Role is { } role && ExtraCopies?.IncludeLeaves(turn.Neighbours) == true)
             ExtraCopies.SendTo(role.Supernodes.Skip(1), held, turn);
 
         NextDeadline = Instant.Min(NextDeadline, pending.DueAt);

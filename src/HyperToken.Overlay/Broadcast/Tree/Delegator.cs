@@ -50,7 +50,7 @@ internal sealed class Delegator(
 
         // If this peer got the message from another region's tree, the peers of this tree still lack it, so they get the payload.
         // They also get it if an extra copy may have come first, because offers would slow the tree down.
-        var isNewTree = served == 0 && (header.Scope is not null || ExtraCopies.MayRace(settings, header.Plan, held, turn.Now));
+        var isNewTree = served == 0 && (header.Scope is not null || ExtraCopies.MayRace(settings, header.Plan, held, turn));
         if (height > served)
             Serve(held, header, served, height, isNewTree ? ServeMode.Send : ServeMode.Offer, turn);
     }

@@ -13,9 +13,9 @@ public sealed record TreeSettings
     public int FanOut { get; init; } = 24;
 
     /// <summary>
-    /// The maximum number of random contacts that also get each small message while no line is congested: 0 (the default) to 255. Above 0,
-    /// leaves and their standby supernodes send each other such messages too. That costs bandwidth and lowers the latency. Unless it is
-    /// set, supernodes send each other one copy for every 36 leaves that they have.
+    /// The maximum number of random contacts that also get each small message while no line is congested: 0 to 255. Above 0, leaves and
+    /// their standby supernodes send each other such messages too. That costs bandwidth and lowers the latency. Unless it is set, it is 4
+    /// while the network loses frames. Otherwise supernodes send each other one copy for every 36 leaves that they have.
     /// </summary>
     public int ExtraCopies
     {

@@ -57,12 +57,13 @@ internal static class NetworkSettings
             "3, and more while queries fail",
             o => o.ExplicitAlpha,
             (o, n) => o with { ExplicitAlpha = (int?)n }),
-        make.Whole(
+        make.WholeOrDefault(
             "supernodesPerLeaf",
             "Number of supernodes that a leaf attaches to; one is its primary, and the others are standbys",
             new(1, 16),
-            o => o.SupernodesPerLeaf,
-            (o, n) => o with { SupernodesPerLeaf = (int)n }),
+            "3, and 5 while peers measure a loss of frames",
+            o => o.ExplicitSupernodesPerLeaf,
+            (o, n) => o with { ExplicitSupernodesPerLeaf = (int?)n }),
         make.Flag(
             "standardSupernodes",
             "Supernodes and leaves use the standard preset, as live peers do, instead of the quick one; their roles then need some "
@@ -285,13 +286,14 @@ internal static class BroadcastSettings
             new(1, 255),
             o => o.TimeToLive,
             (o, n) => o with { TimeToLive = (int)n }),
-        make.Whole(
+        make.WholeOrDefault(
             "extraCopies",
             "Maximum number of random contacts that also get each small broadcast of the tree or supernode plan, unless lines are "
                 + "congested; above 0, leaves and their standby supernodes also send each other copies",
             new(0, 255),
-            o => o.ExtraCopies,
-            (o, n) => o with { ExtraCopies = (int)n }),
+            "4 while peers measure a loss of frames, and otherwise a few between supernodes",
+            o => o.ExplicitExtraCopies,
+            (o, n) => o with { ExplicitExtraCopies = (int?)n }),
     ];
 }
 
