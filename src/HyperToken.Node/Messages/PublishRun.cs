@@ -23,8 +23,8 @@ internal sealed class PublishRun(MessageFormatter format, string? text, EventWri
 {
     private const int MaxOpenBatches = 32;
 
-    /// <summary>A batch with a longer message is counted before the next one leaves, which bounds the memory.</summary>
-    private const int MaxPipelinedBytes = 1 << 20;
+    /// <summary>A batch's time-out runs while it waits behind the others, so a slow uplink must be able to send them all in time.</summary>
+    private const int MaxOpenBytes = 256 << 10;
 
     /// <summary>A count ends sooner unless no peer answers.</summary>
     private static readonly TimeSpan CountTimeout = TimeSpan.FromSeconds(10);
@@ -48,18 +48,19 @@ internal sealed class PublishRun(MessageFormatter format, string? text, EventWri
         _seat = seat;
 
         // Each batch reports its result as soon as the earlier ones have, also while the input pauses.
-        Queue<Task> open = [];
+        Queue<(Task Finished, int Bytes)> open = [];
         var latest = Task.CompletedTask;
+        var maxOpen = Math.Clamp(peer.Settings.Publish.MaxWaiting, 1, MaxOpenBatches);
         await foreach (var batch in ReadBatchesAsync(peer, stop))
         {
+            while (open.Count >= maxOpen || (open.Count > 0 && batch.Bytes + open.Sum(each => each.Bytes) > MaxOpenBytes))
+                await open.Dequeue().Finished;
+
             latest = FinishAsync(batch, PublishAsync(peer, batch), previous: latest, stop);
-            open.Enqueue(latest);
-            var limit = batch.Bytes > MaxPipelinedBytes ? 1 : Math.Clamp(peer.Settings.Publish.MaxWaiting, 1, MaxOpenBatches);
-            while (open.Count >= limit)
-                await open.Dequeue();
+            open.Enqueue((latest, batch.Bytes));
         }
 
-        await latest;
+        await Task.WhenAll(open.Select(each => each.Finished));
         stop.ThrowIfCancellationRequested();
         if (_published > 0 || !_hasFailed)
         {
@@ -144,7 +145,7 @@ internal sealed class PublishRun(MessageFormatter format, string? text, EventWri
 
     private async Task FinishAsync(PublishBatch batch, Task<ReachKnown> counting, Task previous, CancellationToken stop)
     {
-        await previous;
+        await previous.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         try
         {
             var reach = await counting.WaitAsync(stop);

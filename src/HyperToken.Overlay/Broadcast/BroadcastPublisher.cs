@@ -129,12 +129,12 @@ internal sealed class BroadcastPublisher(
     public int SendPack(BroadcastPlan plan, Turn turn) =>
         Publish(SealNextPack(turn), turn.Neighbours.Table.Self, plan, reachLimit: null, firstHop: null, turn);
 
-    /// <summary>Like <see cref="SendPack"/>, and counts the peers that have the whole pack, without waiting for those that hang.</summary>
-    public int SendCountedPack(TimeSpan reachLimit, Turn turn, out MessageId id)
+    /// <summary>Like <see cref="SendPack"/>, and counts the peers that have the whole pack.</summary>
+    public int SendCountedPack(TimeSpan reachLimit, bool isImpatient, Turn turn, out MessageId id)
     {
         var held = SealNextPack(turn);
         var sentTo = Publish(held, turn.Neighbours.Table.Self, BroadcastPlan.Tree, reachLimit, firstHop: null, turn);
-        held.Reach!.ImpatientSince = turn.Now;
+        held.Reach!.ImpatientSince = isImpatient ? turn.Now : null;
         id = held.Id;
         return sentTo;
     }

@@ -194,9 +194,17 @@ internal sealed class PayloadReceiver(
     {
         var outcome = ReceiveOutcome.Duplicate;
         var silent = WithoutAnswers.Of(turn);
+        var lacksOne = false;
         foreach (var single in PackSplitter.Unpack(pack))
         {
-            var next = OnPayload(from, single, trust, single.Header.Id == pack.Header.Id ? turn : silent);
+            // The answer to the last message stands for the pack, so this peer must not be counted if it lacks another.
+            var isLast = single.Header.Id == pack.Header.Id;
+            var isDeclined = isLast && lacksOne && pack.Header.WantsReach;
+            if (isDeclined)
+                Declines.AnswerPayload(from, pack.Header, isJunk: false, turn);
+
+            var next = OnPayload(from, single, trust, isLast && !isDeclined ? turn : silent);
+            lacksOne |= next is ReceiveOutcome.Refused or ReceiveOutcome.Malformed || Filter?.Knows(single.Header.Id) == true;
             if (outcome != ReceiveOutcome.Malformed && next is not (ReceiveOutcome.Duplicate or ReceiveOutcome.Refused))
                 outcome = next;
         }

@@ -111,9 +111,15 @@ internal sealed class BroadcastOutbox(
     }
 
     /// <summary>Sends messages at once in as few packs as possible. A <see cref="ReachKnown"/> signal follows for each pack.</summary>
+    /// <param name="type">The application's name for this type of message.</param>
+    /// <param name="payloads">The contents.</param>
+    /// <param name="reachLimit">The time limit of each count.</param>
+    /// <param name="isImpatient">Whether a count ends soon after its first answer, instead of waiting for peers that hang.</param>
+    /// <param name="turn">The current turn.</param>
     /// <returns>The ids of the packs.</returns>
     /// <exception cref="ArgumentException">A message is not fit for the send buffer. None is sent then.</exception>
-    public List<MessageId> SendCounted(string type, IReadOnlyList<ReadOnlyMemory<byte>> payloads, TimeSpan reachLimit, Turn turn)
+    public List<MessageId> SendCounted(
+        string type, IReadOnlyList<ReadOnlyMemory<byte>> payloads, TimeSpan reachLimit, bool isImpatient, Turn turn)
     {
         if (!payloads.All(payload => messages.MayBuffer(type, payload)))
             throw new ArgumentException("A message is too long for a batch.", nameof(payloads));
@@ -125,7 +131,7 @@ internal sealed class BroadcastOutbox(
         List<MessageId> packs = [];
         while (UnsentCount > 0)
         {
-            OnPublished(router.Publisher.SendCountedPack(reachLimit, turn, out var id), turn);
+            OnPublished(router.Publisher.SendCountedPack(reachLimit, isImpatient, turn, out var id), turn);
             packs.Add(id);
         }
 

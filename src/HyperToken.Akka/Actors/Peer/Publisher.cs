@@ -266,8 +266,9 @@ internal sealed class Publisher(
 
     private void PublishCounted(AcknowledgedPublication publication, Turn turn)
     {
+        // In a channel, the first answer may be that of a carrier, which says nothing about the members.
         var ids = publication.Batch is { } batch && (batch.Count > 1 || _outbox.Messages.MayBuffer(publication.Type, publication.Payload))
-            ? _outbox.SendCounted(publication.Type, batch, publication.ReachTimeout, turn)
+            ? _outbox.SendCounted(publication.Type, batch, publication.ReachTimeout, isImpatient: owner is null, turn)
             : [_outbox.SendAlone(publication.Type, publication.Payload, turn, publication.ReachTimeout)];
         publication.OpenCounts = ids.Count;
         foreach (var id in ids)

@@ -280,6 +280,19 @@ public sealed class ValidatingNetworkTests
     }
 
     [Fact]
+    public void A_count_of_a_batch_should_leave_out_a_peer_for_which_its_first_message_is_too_long()
+    {
+        _network = new VirtualNetwork();
+        var strict = _network.Add(new PeerSettings { Broadcast = new BroadcastSettings { MaxPayloadBytes = 19 } });
+        _network.Add().Do(peer => peer.Join([strict.Contact], _network.Now));
+        _network.RunFor(TimeSpan.FromSeconds(1));
+
+        SendCountedBatch();
+
+        Assert.Equal((7, 0), (strict.Delivered.Count, Origin.Last<ReachKnown>().Reached));
+    }
+
+    [Fact]
     public void A_count_of_a_batch_should_not_wait_for_a_peer_that_hangs()
     {
         Join(10);
@@ -360,8 +373,9 @@ public sealed class ValidatingNetworkTests
 
     private void SendCountedBatch()
     {
-        ReadOnlyMemory<byte>[] lines = [.. Enumerable.Range(0, 8).Select(number => new[] { (byte)number })];
-        Origin.Do(peer => peer.Run(turn => peer.Peer.Outbox.SendCounted("line", lines, TimeSpan.FromSeconds(30), turn), _network.Now));
+        ReadOnlyMemory<byte>[] lines = [.. Enumerable.Range(0, 8).Select(number => Enumerable.Repeat((byte)number, 20 - number).ToArray())];
+        var limit = TimeSpan.FromSeconds(30);
+        Origin.Do(peer => peer.Run(turn => peer.Peer.Outbox.SendCounted("line", lines, limit, isImpatient: true, turn), _network.Now));
         _network.RunUntil(Origin.Has<ReachKnown>);
     }
 
