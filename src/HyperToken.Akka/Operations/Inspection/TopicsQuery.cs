@@ -43,9 +43,7 @@ internal sealed class TopicsQuery(HyperTokenPeer peer) : IInspectionQuery
                 $"Subscribers are listed only in networks of up to {MaxAskedNodes} peers. 'hypertoken status' shows a sample.");
         }
 
-        var usesRegistry = report.EstimatedPeers <= MaxNodesToStartRegistry
-            || await peer.Messaging.HasRegistryAsync().ConfigureAwait(false);
-        var view = await (usesRegistry ? ReadRegistryAsync(argument) : AskEachNodeAsync(argument)).ConfigureAwait(false);
+        var view = await ListAsync(argument, report.EstimatedPeers).ConfigureAwait(false);
         return report.Log.DurableTopics.Any(each => Selects(argument, each.Name))
             ? view with { DurableTopics = await AskReplicasAsync(argument, stop).ConfigureAwait(false) }
             : view;
@@ -54,6 +52,17 @@ internal sealed class TopicsQuery(HyperTokenPeer peer) : IInspectionQuery
     private static bool Selects(string argument, string declared) =>
         argument.Length == 0 || argument == declared || TopicPattern.Matches(declared, argument);
 
+    private async Task<TopicsView> ListAsync(string argument, int peers)
+    {
+        var fitsRegistry = peers <= SessionTable.MaxNodes;
+        if (peers <= MaxNodesToStartRegistry || (fitsRegistry && await peer.Messaging.HasRegistryAsync().ConfigureAwait(false)))
+            return await ReadRegistryAsync(argument).ConfigureAwait(false);
+
+        // Embedded peers answer only if their application has started a NetworkStatus.
+        var (view, haveMostAnswered) = await AskEachNodeAsync(argument).ConfigureAwait(false);
+        return haveMostAnswered || !fitsRegistry ? view : await ReadRegistryAsync(argument).ConfigureAwait(false);
+    }
+
     private async Task<TopicsView> ReadRegistryAsync(string argument)
     {
         var topics = await HyperTokenTopics.StartAsync(peer).ConfigureAwait(false);
@@ -61,7 +70,7 @@ internal sealed class TopicsQuery(HyperTokenPeer peer) : IInspectionQuery
         return ViewOf(list.Listeners, leftOut: 0, list.SilentNodes);
     }
 
-    private async Task<TopicsView> AskEachNodeAsync(string argument)
+    private async Task<(TopicsView View, bool HaveMostAnswered)> AskEachNodeAsync(string argument)
     {
         var status = await NetworkStatus.StartAsync(peer).ConfigureAwait(false);
         var question = new ListenerQuestion(new StatusQuestion((ulong)Random.Shared.NextInt64(), Share: 1), argument);
@@ -73,7 +82,7 @@ internal sealed class TopicsQuery(HyperTokenPeer peer) : IInspectionQuery
         var listeners = ListenerInfo.Sort(own.Where(question.Selects).Concat(answers.SelectMany(answer => answer.Content.Listeners)));
         var silent = reach.Reached - answers.Length;
         string[] silentNodes = silent > 0 ? [$"{silent} of {reach.Reached} other nodes"] : reach.IsComplete ? [] : ["an unknown number"];
-        return ViewOf(listeners, answers.Sum(answer => answer.Content.More), silentNodes);
+        return (ViewOf(listeners, answers.Sum(answer => answer.Content.More), silentNodes), silent <= answers.Length);
     }
 
     private TopicsView ViewOf(ListenerInfo[] listeners, long leftOut, IReadOnlyList<string> silentNodes) => new(
