@@ -61,7 +61,7 @@ internal sealed class FacadeSettings
         Apply("supernode.min-bandwidth", $"{group}.{nameof(options.MinBandwidth)}", Text(options.MinBandwidth));
         Apply("supernode.min-connections", $"{group}.{nameof(options.MinConnections)}", Text(options.MinConnections));
         Apply("supernode.max-leaves", $"{group}.{nameof(options.MaxLeavesPerSupernode)}", Text(options.MaxLeavesPerSupernode));
-        Apply("supernode.supernodes-per-leaf", $"{group}.{nameof(options.TargetSupernodeCount)}", Text(options.TargetSupernodeCount));
+        Apply("supernode.supernodes-per-leaf", $"{group}.{nameof(options.TargetSupernodeCount)}", Text(options.ExplicitSupernodeCount));
         Apply("supernode.mesh-fan-out", $"{group}.{nameof(options.SupernodeGossipFanout)}", Text(options.SupernodeGossipFanout));
         Apply("supernode.evaluation-interval", $"{group}.{nameof(options.EvaluationInterval)}", Text(options.EvaluationInterval));
         Apply("supernode.min-score", $"{group}.{nameof(options.MinSupernodeScore)}", Text(options.MinSupernodeScore));

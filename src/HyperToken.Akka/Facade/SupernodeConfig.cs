@@ -21,8 +21,11 @@ public sealed record SupernodeConfig
     /// </summary>
     public int MaxLeavesPerSupernode { get; init; } = Defaults.MaxLeaves;
 
-    /// <summary>The number of supernodes per leaf, one primary and the rest standbys: 1 to 16, default 3.</summary>
-    public int TargetSupernodeCount { get; init; } = Defaults.SupernodesPerLeaf;
+    /// <summary>
+    /// The number of supernodes per leaf, one primary and the rest standbys: 1 to 16, default 3. Unless it is set, it rises while the
+    /// network loses frames.
+    /// </summary>
+    public int TargetSupernodeCount { get => ExplicitSupernodeCount ?? Defaults.SupernodesPerLeaf; init => ExplicitSupernodeCount = value; }
 
     /// <summary>The number of subtrees into which a supernode divides the other supernodes for a broadcast: 1 to 255, default 24.</summary>
     public int SupernodeGossipFanout { get; init; } = Defaults.MeshFanOut;
@@ -35,4 +38,6 @@ public sealed record SupernodeConfig
 
     /// <summary>How long a supernode's score may stay too low before it becomes a leaf: 0 to 1 d, default 300 s.</summary>
     public TimeSpan DemotionGracePeriod { get; init; } = Defaults.GracePeriod;
+
+    internal int? ExplicitSupernodeCount { get; private init; }
 }

@@ -38,6 +38,7 @@ internal sealed class LossMeter(MessageMemory? memory, RandomSource random) : IP
     private ProbeSeries? _series;
     private uint _lastNumber;
     private int _seriesLeft;
+    private bool _startsAfresh = true;
     private float? _estimate;
     private bool _isLossy;
     private Instant _forgetsAt = Instant.Never;
@@ -53,20 +54,27 @@ internal sealed class LossMeter(MessageMemory? memory, RandomSource random) : IP
     {
         if (signal is JoinCompleted && memory is not null && _probedAt is null)
             _probesAt = turn.Now;
+
+        // The role may have started, or started again, since the change.
+        if (signal is RolePublished { Snapshot.IsLeaf: true } && _isLossy)
+            turn.Signal(new LossChanged(IsLossy: true));
     }
 
     public bool OnFrame(Contact from, Frame frame, Turn turn)
     {
         var probe = (LossProbeFrame)frame;
+        if (probe.IsAnswer && (from.Id != _series?.Partner.Id || probe.Number != _series.Awaited))
+            return true;
+
         _stalls.Extend(turn.Now);
         if (!probe.IsAnswer)
             turn.Send(from, new LossProbeFrame(probe.Number, IsAnswer: true, _estimate, _stalls.WasJustLate(turn.Now)));
         if (probe.Estimate is { } theirs)
             SetEstimate(((_estimate ?? theirs) + Math.Min(theirs, MaxEstimate)) / 2, turn);
-        if (!probe.IsAnswer || from.Id != _series?.Partner.Id || probe.Number != _series.Awaited)
+        if (!probe.IsAnswer)
             return true;
 
-        _series.OnAnswered(turn.Now);
+        _series!.OnAnswered(turn.Now);
         Continue(_series, isSpoilt: probe.IsLate, turn);
         return true;
     }
@@ -75,7 +83,11 @@ internal sealed class LossMeter(MessageMemory? memory, RandomSource random) : IP
     {
         _stalls.Advance(turn.Now);
         if (_forgetsAt <= turn.Now)
+        {
             SetEstimate(null, turn);
+            _startsAfresh = true;
+        }
+
         if (HasNewBroadcasts)
             _probesAt = Instant.Max(turn.Now + AfterBroadcast, _probedAt + Interval ?? Instant.Zero);
 
@@ -87,7 +99,8 @@ internal sealed class LossMeter(MessageMemory? memory, RandomSource random) : IP
         else if (_series is null && _probesAt <= turn.Now)
         {
             _probesAt = Instant.Never;
-            _seriesLeft = _probedAt is null || _estimate is null ? FirstSeries : 1;
+            _seriesLeft = _startsAfresh ? FirstSeries : 1;
+            _startsAfresh = false;
             BeginNextSeries(turn);
         }
     }

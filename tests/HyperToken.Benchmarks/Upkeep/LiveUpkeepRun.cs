@@ -5,7 +5,7 @@ using HyperToken.Benchmarks.Publishing;
 
 namespace HyperToken.Benchmarks.Upkeep;
 
-/// <summary>Measures what two idle processes of the command, with their default settings, send and receive among embedded servers.</summary>
+/// <summary>Measures what two idle processes of the command, with default settings, send and receive among embedded servers.</summary>
 internal static class LiveUpkeepRun
 {
     private const int Servers = 38;

@@ -38,7 +38,7 @@ public sealed class LossMeterTests
     {
         _network.JoinAll(Peers, every: TimeSpan.FromMilliseconds(50));
         _network.RunFor(TimeSpan.FromMinutes(1));
-        var lie = new LossProbeFrame(Number: 1, IsAnswer: true, Estimate: 1);
+        var lie = new LossProbeFrame(Number: 1, IsAnswer: false, Estimate: 1);
         _network.Nodes[1].Do(peer => peer.Receive(_network.Nodes[0].Contact, lie, _network.Now));
         Assert.Equal(1, LossyPeers);
         _network.Sent = static (_, frame) => Assert.IsNotType<LossProbeFrame>(frame);
