@@ -22,8 +22,9 @@ internal sealed class ExtraCopies(
     /// <summary>A longer envelope could fill a line with its copies before congestion control notices.</summary>
     public const int MaxBytes = 2 << 10;
 
+    public const int FanOutUnderLoss = 4;
+
     private const int LeavesPerCopy = 36;
-    private const int FanOutUnderLoss = 4;
 
     private static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(1);
 

@@ -114,15 +114,20 @@ internal sealed class LossMeter(MessageMemory? memory, RandomSource random) : IP
     {
         _series = null;
         _probedAt = turn.Now;
-        if (_seriesLeft-- == 0)
+        if (_seriesLeft == 0)
             return;
+
+        _seriesLeft--;
 
         // Other links may be about to close, or be left over from a lookup.
         var neighbours = turn.Neighbours;
         var lasting = neighbours.IsLeaf ? neighbours.Role!.Supernodes : neighbours.Linked.Where(each => neighbours.Table.Contains(each.Id));
         Contact[] partners = [.. lasting.Where(each => MayProbe(each, neighbours))];
-        if (partners is not [])
-            Send(_series = new ProbeSeries(partners[random.Next(partners.Length)]), turn);
+        if (partners is [])
+            return;
+
+        _series = new ProbeSeries(partners[random.Next(partners.Length)]);
+        Send(_series, turn);
     }
 
     private void Continue(ProbeSeries series, bool isSpoilt, Turn turn)

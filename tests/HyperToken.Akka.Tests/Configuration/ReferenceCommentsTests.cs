@@ -2,6 +2,7 @@ using System.Text.RegularExpressions;
 using Akka.Configuration;
 using HyperToken.Configuration;
 using HyperToken.Messaging.Log;
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Supernode;
@@ -41,6 +42,7 @@ public sealed class ReferenceCommentsTests
         {
             ["max-unacknowledged"] = $"By default {publish.MaxUnacknowledged}, and {publish.ForCluster(1, 1).MaxUnacknowledged} in",
             ["drain-timeout"] = $"Without a host it is {settings.Log.DrainTimeout.TotalSeconds} s",
+            ["extra-copies"] = $"The default is {ExtraCopies.FanOutUnderLoss} while",
             ["plan"] = $"(?i)for kademlia it is {StrategyPlans.DefaultPlan(RoutingStrategy.Kademlia)}",
             ["max-bytes"] =
                 $"is {ClaimSettings.MaxBytesInFile >> 30} GiB with a file. Without one it is {new ClaimSettings().MaxBytes >> 20} MiB",
@@ -60,6 +62,7 @@ public sealed class ReferenceCommentsTests
             Bandwidth = settings.Bandwidth,
             HeartbeatInterval = settings.HeartbeatInterval,
             AnnouncementWait = settings.AnnouncementWait,
+            SupernodesPerLeaf = settings.SupernodesPerLeaf,
         };
     }
 

@@ -112,9 +112,13 @@ public sealed class SimulationSettingTests
 
         Assert.Equal(tried.Order(), SimulationSettings.All.Select(setting => setting.Name).Order());
 
-        // K and Alpha only write ExplicitK and ExplicitAlpha, which are counted. Only the search can tell which misses OddValidators
+        // The first four only write their Explicit twins, which are counted. Only the search can tell which misses OddValidators
         // excuses, so a report would mislead.
-        string[] withoutText = [nameof(SimulationOptions.K), nameof(SimulationOptions.Alpha), nameof(SimulationOptions.OddValidators)];
+        string[] withoutText =
+        [
+            nameof(SimulationOptions.K), nameof(SimulationOptions.Alpha), nameof(SimulationOptions.ExtraCopies),
+            nameof(SimulationOptions.SupernodesPerLeaf), nameof(SimulationOptions.OddValidators),
+        ];
         var options = typeof(SimulationOptions).GetProperties(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
             .Where(property => property.CanWrite && !withoutText.Contains(property.Name));
         Assert.Equal(options.Count(), SimulationSettings.All.Count);

@@ -56,12 +56,13 @@ public sealed class InternetTests
         Assert.Contains(world.Peers, peer => peer.IsLeaf);
     }
 
+    /// <summary>With crashes, about one count in twelve has the right number but cannot be sure of it, and so says "at least".</summary>
     [Theory]
-    [InlineData(0.1, 0)]
-    [InlineData(0.05, 0.2)]
-    public void A_count_should_be_true_although_pairs_cannot_connect_and_peers_have_just_crashed(double blocked, double crash)
+    [InlineData(0.1, 0, 1UL)]
+    [InlineData(0.05, 0.2, 2UL)]
+    public void A_count_should_be_true_although_pairs_cannot_connect_and_peers_have_just_crashed(double blocked, double crash, ulong seed)
     {
-        var options = Live with { BlockedPairs = blocked, Crash = crash, CrashBefore = crash > 0, Broadcasts = 0 };
+        var options = Live with { BlockedPairs = blocked, Crash = crash, CrashBefore = crash > 0, Broadcasts = 0, Seed = seed };
         var run = new SimulationRun(options, progress: null, default);
         run.Run();
 

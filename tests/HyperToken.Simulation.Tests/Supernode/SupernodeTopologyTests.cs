@@ -31,7 +31,7 @@ public sealed class SupernodeTopologyTests
     [Fact]
     public void Everybody_should_get_everything_once_for_a_few_frames()
     {
-        var result = new SimulationRun(Options with { Loss = 0.01 }, null, default).Run();
+        var result = new SimulationRun(Options with { Loss = 0.01, ExtraCopies = 0 }, null, default).Run();
         Assert.Equal((1.0, 0L, 0L), (result.DeliveryRate, result.UnexplainedMisses, result.DeliveredTwice));
         Assert.InRange(result.CopiesPerPeer!.Value, 1, 1.1);
         Assert.InRange(result.MessagesPerPeer!.Value, 2.5, 4.5);
