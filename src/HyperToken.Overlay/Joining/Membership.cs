@@ -278,6 +278,9 @@ internal sealed class Membership
         var activity = _activity;
         _activity = Activity.None;
         _fill = null;
+        if (fill.HasFailures)
+            _pace.OnFailures();
+
         if (activity == Activity.Joining)
             OnJoinAttemptEnded(fill, turn);
         else if (activity == Activity.Round)
