@@ -95,7 +95,7 @@ internal static class GroupNode
 
     private static async Task<Func<byte[], Task>> ConnectAsync(string port, Jobs? jobs)
     {
-        var connection = new NatsConnection(new NatsOpts { Url = $"nats://127.0.0.1:{port}", TlsOpts = NatsServer.ClientTls });
+        var connection = new NatsConnection(NatsServer.ClientOptions($"nats://127.0.0.1:{port}"));
         await connection.ConnectAsync();
         var client = new NatsJSContext(connection);
         if (jobs is null)

@@ -13,7 +13,7 @@ internal static class JetStreamShop
     /// <summary>Returns the call that publishes an order, once the consumer exists.</summary>
     public static async Task<Func<Order, Task>> StartAsync(OrderSystem system, NodeSetup setup, Ledger ledger)
     {
-        var jetStream = new NatsClient(new NatsOpts { Url = setup.ServerUrl!, TlsOpts = NatsServer.ClientTls }).CreateJetStreamContext();
+        var jetStream = new NatsClient(NatsServer.ClientOptions(setup.ServerUrl!)).CreateJetStreamContext();
         INatsJSConsumer? consumer = null;
         for (var attempts = 40; consumer is null; attempts--)
         {

@@ -13,8 +13,7 @@ internal static partial class NatsNode
     {
         // The client drops messages when a subscription's buffer is full, so the buffer must hold a whole window.
         var capacity = Math.Max(NatsOpts.Default.SubPendingChannelCapacity, 2 * Window.MaxMessages);
-        var options = new NatsOpts { Url = url, TlsOpts = NatsServer.ClientTls, SubPendingChannelCapacity = capacity };
-        var connection = new NatsConnection(options);
+        var connection = new NatsConnection(NatsServer.ClientOptions(url) with { SubPendingChannelCapacity = capacity });
         await connection.ConnectAsync();
         foreach (var inbox in inboxes)
         {

@@ -7,7 +7,8 @@ namespace HyperToken.Benchmarks.Publishing;
 /// <summary>One server of NATS, with default settings except for TLS and the given arguments.</summary>
 internal sealed class NatsServer : IDisposable
 {
-    private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(30);
+    /// <summary>Also for a handshake. NATS allows it two seconds, which nodes that start together on few cores can exceed.</summary>
+    public static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(30);
 
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Process _process;
@@ -24,14 +25,19 @@ internal sealed class NatsServer : IDisposable
         _process.BeginErrorReadLine();
     }
 
-    /// <summary>How clients connect. Verifying the certificate would cost nothing after the handshake.</summary>
-    public static NatsTlsOpts ClientTls { get; } = new() { Mode = TlsMode.Require, InsecureSkipVerify = true };
-
     public int Port { get; } = Ports.Free();
 
     public int Id => _process.Id;
 
     public TimeSpan CpuTime => _process.TotalProcessorTime;
+
+    /// <summary>Returns how clients connect. Verifying the certificate would cost nothing after the handshake.</summary>
+    public static NatsOpts ClientOptions(string url) => new()
+    {
+        Url = url,
+        ConnectTimeout = StartTimeout,
+        TlsOpts = new() { Mode = TlsMode.Require, InsecureSkipVerify = true },
+    };
 
     /// <summary>Returns the path of a program, or null. Debian puts the server into a folder that only root has on the PATH.</summary>
     public static string? Find(string program) => (Environment.GetEnvironmentVariable("PATH") ?? "")
