@@ -45,6 +45,8 @@ switch (args)
         return await PublishNode.RunAsync(contender, node, nodes, board, hocon);
     case ["orders", ..]:
         return await OrdersRun.RunAsync(args[1..]);
+    case ["cold-start", var packages, var checkout]:
+        return await ColdStartRun.RunAsync(packages, checkout);
     case [OrdersNode.Verb, var name, var setup] when OrderSystem.Named(name) is { } system:
         return await OrdersNode.RunAsync(system, setup);
     case ["groups", ..]:

@@ -54,6 +54,7 @@ internal static class Usage
               signalr [ROUNDS]           the same for the backplane for SignalR
               encryption                 encrypted links beside plain ones: deliveries, and the cost of opening one
               orders [OPTIONS]           README's example beside JetStream: records, a handler class and a group
+              cold-start FOLDER CHECKOUT the first ten seconds of that example, with the packages in FOLDER and with another checkout
               groups [OPTIONS]           a group of four processes: its rate beside JetStream, and how busy it keeps its members
               catch-up                   a node comes back to a million messages: its time and memory, and the latency of the others
               backlog [ORDERS]           a group works off a durable topic in three files: time and memory (ORDERS: ten million)

@@ -6,15 +6,23 @@ using HyperToken.Tests.Shared;
 namespace HyperToken.Benchmarks.Orders;
 
 /// <summary>The result of one load. Costs are for one order, and CPU time is listed by process. Delays are sorted milliseconds.</summary>
-internal sealed record OrderFigures(double PerSecond, double[] CpuMicros, MachineCounters Machine, double[] Delays);
+internal sealed record OrderFigures(double PerSecond, double[] CpuMicros, MachineCounters Machine, double[] Delays)
+{
+    public double MedianDelay => Delays[Delays.Length / 2];
+
+    public double P99Delay => Delays[Delays.Length * 99 / 100];
+}
 
 /// <summary>The processes and files of one system.</summary>
 internal sealed class OrdersFleet : IDisposable
 {
+    /// <summary>Subscriptions need a moment to be known everywhere.</summary>
+    public static readonly TimeSpan SettlingTime = TimeSpan.FromSeconds(4);
+
     private static readonly TimeSpan BillingTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>Without spinning, idle threads do not take the few cores from busy ones. Without PGO, the warm-up is shorter.</summary>
-    private static readonly Dictionary<string, string> Runtime = new(Fleet.RuntimeDefaults)
+    private static readonly Dictionary<string, string> TunedRuntime = new(Fleet.RuntimeDefaults)
     {
         ["DOTNET_ThreadPool_UnfairSemaphoreSpinLimit"] = "0",
         ["DOTNET_TieredPGO"] = "0",
@@ -35,6 +43,12 @@ internal sealed class OrdersFleet : IDisposable
         _counters = new SharedCounters(_countersFile, nodes);
         _ledger = new Ledger(_counters, node: 0);
     }
+
+    /// <summary>The build of this program that the nodes run.</summary>
+    public string Program { get; init; } = typeof(OrdersFleet).Assembly.Location;
+
+    /// <summary>The nodes' environment variables.</summary>
+    public IReadOnlyDictionary<string, string> Runtime { get; init; } = TunedRuntime;
 
     public string ProcessIds => string.Join(' ', _nodes.Select(node => node.Id));
 
@@ -62,7 +76,7 @@ internal sealed class OrdersFleet : IDisposable
             var url = urls is [] ? null : urls[node % urls.Length];
             var setup = new NodeSetup(
                 node, _counters.Nodes, _countersFile, _folder.FullName, firstPort, url, options.Hocon, options.IdleTopics);
-            _nodes.Add(new ChildProcess([OrdersNode.Verb, system.Column.Name, JsonSerializer.Serialize(setup)], Runtime));
+            _nodes.Add(new ChildProcess("dotnet", [Program, OrdersNode.Verb, system.Column.Name, JsonSerializer.Serialize(setup)], Runtime));
         }
 
         await AskAllAsync<object?>("ready");

@@ -10,6 +10,7 @@ internal sealed class OrdersReport(OrdersOptions options)
     private const string Delay = "median ms at 300 a second";
     private const string Tail = "p99 ms at that rate";
     private const string Peak = "most MiB of a node";
+    private const string Start = "s of CPU time before the first order";
 
     private static readonly (string Row, OrderSystem Ours, OrderSystem Theirs)[] Compared =
     [
@@ -21,6 +22,7 @@ internal sealed class OrdersReport(OrdersOptions options)
         (Delay, Files, JetStream3),
         (Tail, Files, JetStream3),
         (Peak, Memory, JetStream3),
+        (Start, Files, JetStream3),
     ];
 
     private readonly Table _table = new($"{options.Nodes} nodes");
@@ -42,6 +44,12 @@ internal sealed class OrdersReport(OrdersOptions options)
             : null)
         .OfType<Ratio>();
 
+    public void AddStart(Contender system, TimeSpan cpuTime, double idlePercent)
+    {
+        _table.Add(Start, system, cpuTime.TotalSeconds);
+        _table.Add("% of a core that a new, idle node takes", system, idlePercent);
+    }
+
     public void AddRound(Contender system, OrderFigures steady, OrderFigures flood)
     {
         _table.Add(Rate, system, flood.PerSecond);
@@ -49,19 +57,18 @@ internal sealed class OrdersReport(OrdersOptions options)
         _table.Add("of those, in the busiest process", system, flood.CpuMicros.Max());
         _table.Add("bytes on the wire an order", system, flood.Machine.WireBytes);
         _table.Add("packets an order", system, flood.Machine.Packets);
-        _table.Add(Delay, system, steady.Delays[steady.Delays.Length / 2]);
-        _table.Add(Tail, system, steady.Delays[steady.Delays.Length * 99 / 100]);
+        _table.Add(Delay, system, steady.MedianDelay);
+        _table.Add(Tail, system, steady.P99Delay);
         _table.Add("µs of CPU time at that rate", system, steady.CpuMicros.Sum());
         _table.Add("thread switches at that rate", system, steady.Machine.ThreadSwitches);
         _table.Add("packets at that rate", system, steady.Machine.Packets);
     }
 
-    public void AddTotals(Contender system, double peakMiB, double? diskBytes, TimeSpan warmUp, double idlePercent)
+    public void AddTotals(Contender system, double peakMiB, double? diskBytes, TimeSpan warmUp)
     {
         _table.Add(Peak, system, peakMiB);
         _table.Add("bytes on disks an order", system, diskBytes);
         _table.Add("s of CPU time until the JIT is quiet", system, warmUp.TotalSeconds);
-        _table.Add("% of a core that a new, idle node takes", system, idlePercent);
     }
 
     public void Print()

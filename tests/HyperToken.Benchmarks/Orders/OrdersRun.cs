@@ -50,9 +50,9 @@ internal static class OrdersRun
         await fleet.StartAsync(system, natsServer, options);
         await Console.Error.WriteLineAsync($"{system.Column.Name}: processes {fleet.ProcessIds}");
 
-        // Subscriptions need a moment to be known everywhere.
-        await Task.Delay(TimeSpan.FromSeconds(4));
+        await Task.Delay(OrdersFleet.SettlingTime);
         var idlePercent = await fleet.IdleAsync(options.Time);
+        report.AddStart(system.Column, (await fleet.UsageAsync()).CpuTime, idlePercent);
         var warmUp = await WarmUp.RunAsync(options.WarmUp, fleet.UsageAsync, async time =>
         {
             await fleet.FloodAsync(time * 0.25);
@@ -67,7 +67,7 @@ internal static class OrdersRun
         for (var round = 0; round < options.Rounds; round++)
             report.AddRound(system.Column, steady[round], flood[round]);
 
-        report.AddTotals(system.Column, fleet.PeakMiB, system.HasFiles ? fleet.DiskBytesOfOrder : null, warmUp.CpuTime, idlePercent);
+        report.AddTotals(system.Column, fleet.PeakMiB, system.HasFiles ? fleet.DiskBytesOfOrder : null, warmUp.CpuTime);
 
         async Task<List<OrderFigures>> RoundsAsync(string load, Func<TimeSpan, Task<OrderFigures>> run)
         {

@@ -17,6 +17,7 @@ internal sealed record Case(string Name, string Title)
         new("400b", "400 bytes, awaited") { Bytes = 400 },
         new("record", "a record, awaited") { IsRecord = true },
         new("16kb", "16 KB, awaited") { Bytes = 16_384 },
+        new("24kb", "24 KB, awaited") { Bytes = 24_576 },
         new("delay", "256 bytes, 1,000 a second") { PerSecond = 1_000 },
 
         // A mebibyte and its headers would exceed the default limit of NATS.
