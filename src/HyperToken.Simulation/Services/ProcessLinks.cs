@@ -51,8 +51,9 @@ internal sealed class ProcessLinks(SimulatedService service, SimulatedProcess pr
         var other = service.Processes[to.Id];
         var encoded = FrameCodec.Encode(frame);
         service.FrameSent?.Invoke(encoded);
+        var latency = process.Node.Latency + process.Node.Detours.GetValueOrDefault(other.Node);
         if (!other.HasEnded && process.Node.Reaches(other.Node))
-            other.DoAfter(process.Node.Latency, () => other.Links.OnFrame(process, encoded));
+            other.DoAfter(latency, () => other.Links.OnFrame(process, encoded));
         if (IsReachableBothWays(other))
             _brokenSince.Remove(other);
         else if (_brokenSince.TryAdd(other, service.Now))

@@ -34,6 +34,9 @@ internal sealed class ServiceNode(SimulatedService service, string label, bool i
     /// <summary>The latency of each frame that the node sends.</summary>
     public TimeSpan Latency { get; set; } = TimeSpan.FromMicroseconds(200 + service.Random.Next(10_000));
 
+    /// <summary>What the frames to some nodes take in addition, so that a frame through a third node can overtake them.</summary>
+    public Dictionary<ServiceNode, TimeSpan> Detours { get; } = [];
+
     /// <summary>
     /// How far the node's wall clock is ahead of virtual time, which starts at zero. The 20,000 days give it a realistic date. By default,
     /// the clocks of two nodes differ by up to an hour.

@@ -73,6 +73,19 @@ public sealed class ReadingTests : HandlerTestKit
     }
 
     [Fact]
+    public async Task A_group_can_be_deleted_as_soon_as_its_only_handler_has_ended()
+    {
+        var nodes = await StartTopicsAsync(3);
+        var handler = await nodes[1].HandleAsync<int>(Orders, new() { Group = "billing" }, (_, _) => Task.CompletedTask);
+        var group = Assert.Single(await nodes[1].Subscriptions.ListAsync()).Id;
+
+        await handler.DisposeAsync();
+        await nodes[1].Subscriptions.DeleteAsync(group);
+
+        Assert.Empty(await nodes[1].Subscriptions.ListAsync());
+    }
+
+    [Fact]
     public async Task A_loop_should_end_with_its_token_or_with_its_peer()
     {
         var topics = (await StartTopicsAsync(1))[0];

@@ -78,6 +78,20 @@ public sealed class SteeringTests : HandlerTest
     }
 
     [Fact]
+    public void A_rewind_should_succeed_if_the_group_s_next_save_reaches_a_node_first()
+    {
+        var (asked, node, far) = (Member(), Member(), Member());
+        asked.Detours[far] = TimeSpan.FromMilliseconds(400);
+        var subscriber = Handle(node, isGroup: true);
+        PublishObjects(node, 2);
+        Run(5);
+
+        Assert.Null(Ask(asked, new RewindSubscription(NameOf(node, isGroup: true), TimeSpan.FromSeconds(30))));
+        Run(5);
+        Assert.Equal([1, 2, 1, 2], NumbersOf(subscriber));
+    }
+
+    [Fact]
     public void A_rewind_should_refuse_to_drop_a_parked_message()
     {
         var node = Member();

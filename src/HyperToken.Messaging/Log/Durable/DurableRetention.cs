@@ -45,9 +45,7 @@ internal sealed class DurableRetention(
         if (topic.IsReplica || isDraining || storage.IsFailing)
             FollowCursors();
 
-        // A node that has resigned may return with its file, so it deletes only to make room for what it still publishes.
-        var mayDelete = !isStopping && !(topic.HasResigned && storage.IsFile && !topic.IsNearlyFull);
-        if (mayDelete && Delete() && !storage.IsFailing)
+        if (!isStopping && Delete() && !storage.IsFailing)
         {
             topic.NeedsReview = true;
             context.WakeAt(context.Now);
@@ -137,6 +135,10 @@ internal sealed class DurableRetention(
     {
         if (DeleteObsolete())
             return true;
+
+        // A node that has resigned may return with its file, so it deletes only to make room for what it still publishes.
+        if (topic.HasResigned && storage.IsFile && !topic.IsNearlyFull)
+            return false;
         if (storage.IsFailing)
             TryMakeSpace();
 

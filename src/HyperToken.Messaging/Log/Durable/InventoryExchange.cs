@@ -43,7 +43,8 @@ internal sealed class InventoryExchange(
         foreach (var member in members.Listed.Where(each => each.IsResponsive))
         {
             var copy = member.CopyOf(topic);
-            var wantsStreams = copy.Role.IsReplica || copy.Role.IsReading || topic.OtherReplicas.Contains(member);
+            var wantsStreams = copy.Role.IsReplica || copy.Role.IsReading || topic.OtherReplicas.Contains(member)
+                || IsDrainedWithObsolete(member, topic);
             var isDue = !role.Equals(copy.Sent.Role)
                 || (wantsStreams && (!copy.Sent.IsComplete || (isTick && HasNewsFor(copy, topic))));
             if (isDue && !copy.AwaitsReceipt && members.MaySendTo(member))
@@ -92,6 +93,10 @@ internal sealed class InventoryExchange(
         copy.HasListedToReplica |= inventory.IsComplete;
         requests.Answer(from.Peer, request, new LogMessage { Receipt = receipt });
     }
+
+    /// <summary>A drained member keeps its file although it is no replica, so it has to hear of a purge.</summary>
+    private static bool IsDrainedWithObsolete(DurableMember member, DurableTopic topic) =>
+        member.Profile?.IsDraining == true && topic.Streams.Any(stream => !member.HeldOf(stream).Intersect(stream.Obsolete).IsEmpty);
 
     private static bool HasNewsFor(RemoteCopy copy, DurableTopic topic) =>
         copy.RetiredVersion < topic.Retired.Version || ChangedFor(copy, topic).Any();

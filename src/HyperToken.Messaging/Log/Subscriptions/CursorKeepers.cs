@@ -135,7 +135,7 @@ internal sealed class CursorKeepers(
         var keepers = Array.FindAll(peers, peer => MayAccess(cursor.Name, peer));
         var open = keepers.Length + 1;
         foreach (var keeper in keepers)
-            requests.Ask(keeper, new LogMessage { KeepCursor = cursor }, answer => OnOutcome(answer?.Kept is { Cursor: null }));
+            requests.Ask(keeper, new LogMessage { KeepCursor = cursor }, answer => OnOutcome(HasAccepted(answer?.Kept, cursor)));
 
         if (file is null)
             OnOutcome(isStored: true);
@@ -241,6 +241,11 @@ internal sealed class CursorKeepers(
 
     /// <summary>Whether a peer may read and move a cursor.</summary>
     public bool MayAccess(CursorName name, LogPeer peer) => peer.ClusterAddress is not null || (name.IsGroup && context.IsPrivateNetwork);
+
+    /// <summary>A running subscription goes on from an operator's cursor at once, and its next save may reach a keeper first.</summary>
+    private static bool HasAccepted(KeptCursor? answer, Cursor sent) => answer is not null
+        && (answer.Cursor is not { } kept
+            || (kept.Created, kept.Generation, kept.Since, kept.IsDeleted) == (sent.Created, sent.Generation, sent.Since, sent.IsDeleted));
 
     private IEnumerable<LogPeer> KeepersOf(CursorName name) =>
         (name.IsGroup ? partners.All.Where(peer => peer.IsLinked) : Members).Union(durable.ReplicasFor(name));

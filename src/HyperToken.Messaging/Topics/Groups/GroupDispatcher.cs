@@ -71,6 +71,11 @@ internal sealed class GroupDispatcher(
     /// <summary>Whether this node has to dispatch, and has yet to save the group's cursor or to apply a change of ordering.</summary>
     public bool IsStartPending => IsElected && (_phase != Phase.Running || HasOrderingChanged);
 
+    /// <summary>Whether the group's subscription still runs on this node, which has no member any more.</summary>
+    public bool IsLeaving => Jobs is not null && _phase is not (Phase.Stopped or Phase.Abandoned) && !HasOwnMember;
+
+    private bool HasOwnMember => Members.Any(member => member.Node == context.Self);
+
     private bool IsStopping => _phase is Phase.AwaitingSuspects or Phase.Stopping or Phase.Abandoned;
 
     /// <summary>Whether the dispatcher is in transition, so that any input may allow its next step.</summary>
@@ -207,7 +212,7 @@ internal sealed class GroupDispatcher(
             context.Output.StopSubscription(Key);
         }
 
-        return _phase != Phase.Following || Members.Any(member => member.Node == context.Self);
+        return _phase != Phase.Following || HasOwnMember;
     }
 
     /// <summary>

@@ -33,12 +33,13 @@ internal sealed class LocalConsumers(TopicRouter router, OpenRequests requests)
         }
 
         member.Stop();
-        requests.AfterDrain(registration, () =>
+        requests.AfterDrain(registration, OnSettled, onLeft);
+
+        void OnSettled()
         {
             router.Members.OnMemberStopped(registration);
             member.Close();
-            onLeft?.Invoke();
-        });
+        }
     }
 
     public void LeaveAllGroups()

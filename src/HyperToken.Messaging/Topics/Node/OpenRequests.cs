@@ -21,11 +21,19 @@ internal sealed class OpenRequests(TopicContext context, TopicRouter router)
     public void AfterGroupBegun(SubscriptionKey group, Action then) =>
         When(() => router.IsReady && router.Groups.Find(group.Topic, group.Name)?.IsStartPending != true, () => AfterSync(then));
 
-    /// <summary>Waits until a member has settled its messages, or its time is up.</summary>
-    public void AfterDrain(Registration member, Action then)
+    /// <summary>
+    /// Waits until a member has settled its messages, and then until this node has stopped dispatching, if that was its last member of
+    /// the group. Both waits together have the time of a drain.
+    /// </summary>
+    public void AfterDrain(Registration member, Action onSettled, Action? onLeft)
     {
         var deadline = context.Now + context.LogSettings.DrainTimeout;
-        When(() => !router.Members.OpenLeases.Any(lease => lease.Member == member) || context.IsDueElseSchedule(deadline), then);
+        When(() => !router.Members.OpenLeases.Any(lease => lease.Member == member) || context.IsDueElseSchedule(deadline), () =>
+        {
+            onSettled();
+            if (onLeft is not null)
+                When(() => router.Groups.Find(member.Name, member.Label)?.IsLeaving != true || context.IsDueElseSchedule(deadline), onLeft);
+        });
     }
 
     public void Advance()

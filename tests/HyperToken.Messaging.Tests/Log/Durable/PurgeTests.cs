@@ -47,6 +47,22 @@ public sealed class PurgeTests : OrdersTest
     }
 
     [Theory]
+    [InlineData(0)]
+    [InlineData(2)]
+    public void A_purge_should_empty_the_file_of_a_drained_node(int asked)
+    {
+        var nodes = Cluster(3, files: 3);
+        Bill(ParksAll, nodes[0]);
+        Order(nodes[0], 5);
+        nodes[2].Process.LifeCycle.SetDraining(true);
+        Run(10);
+        Assert.NotEqual(0, TopicOf(nodes[2]).Bytes);
+
+        AssertPurges(5, nodes[asked]);
+        Assert.All(nodes, node => Assert.Equal(0, TopicOf(node).Bytes));
+    }
+
+    [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public void A_purge_should_name_a_silent_member(bool isLinked)
