@@ -29,6 +29,8 @@ internal sealed class ActorRecipient(IActorRef actor, BacklogLimit limit) : IRec
         }
     }
 
+    public bool IsFull => _isFull;
+
     public void Deliver(EnvelopeBody body, int hops)
     {
         if (!_isFull)

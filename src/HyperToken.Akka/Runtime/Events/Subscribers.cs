@@ -17,6 +17,9 @@ internal sealed class Subscribers(Subscribers? peer = null)
     private long _dropped;
     private bool _hasEnded;
 
+    /// <summary>Most turns deliver nothing, and must not take longer with each subscriber.</summary>
+    private bool _needsFlush;
+
     /// <summary>Null unless the first reader of a type gets earlier messages too.</summary>
     public UnreadMessages? Unread { private get; init; }
 
@@ -41,7 +44,10 @@ internal sealed class Subscribers(Subscribers? peer = null)
     public void Add(IRecipient recipient)
     {
         if (recipient is MessageReader reader && Unread is not null)
+        {
             CountDropped(Unread.HandTo(reader, reader.Type));
+            recipient.Flush();
+        }
 
         if (_hasEnded)
             recipient.End();
@@ -54,9 +60,12 @@ internal sealed class Subscribers(Subscribers? peer = null)
     /// <summary>Any thread may call it.</summary>
     public void CountDropped(int events) => Interlocked.Add(ref (peer ?? this)._dropped, events);
 
-    /// <summary>Returns the subscribers that get messages of a type.</summary>
-    public IReadOnlyCollection<IRecipient> ReceiversOf(string type) =>
-        InternalMessageTypes.IsForApplication(type, clientId: null) ? _all.Values : [];
+    /// <summary>Returns the subscribers that get messages of a type, so that the caller can tell them something.</summary>
+    public IReadOnlyCollection<IRecipient> ReceiversOf(string type)
+    {
+        _needsFlush = true;
+        return InternalMessageTypes.IsForApplication(type, clientId: null) ? _all.Values : [];
+    }
 
     /// <summary>Hands the subscribers a message, unless it is internal. Handlers get it with the next <see cref="Flush"/>.</summary>
     public void Deliver(EnvelopeBody body, int hops)
@@ -65,20 +74,29 @@ internal sealed class Subscribers(Subscribers? peer = null)
         if (_all.Count == 0 || !InternalMessageTypes.IsForApplication(body.Type, body.ClientId))
             return;
 
+        _needsFlush = true;
         foreach (var subscriber in _all.Values)
             subscriber.Deliver(body, hops);
     }
 
     public void Flush()
     {
+        if (!_needsFlush)
+            return;
+
+        _needsFlush = false;
         foreach (var subscriber in _all.Values)
+        {
             subscriber.Flush();
+            _needsFlush |= subscriber.IsFull;
+        }
     }
 
     /// <summary>Sends an event to all subscribers, after the messages that preceded it.</summary>
     public void Tell(IPeerEvent peerEvent)
     {
         Unread?.Add(peerEvent);
+        _needsFlush = true;
         foreach (var subscriber in _all.Values)
             subscriber.Tell(peerEvent);
     }

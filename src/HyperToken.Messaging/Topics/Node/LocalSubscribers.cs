@@ -8,6 +8,8 @@ namespace HyperToken.Messaging.Topics;
 /// </summary>
 internal sealed class LocalSubscribers(TopicRouter router)
 {
+    private static readonly Dictionary<IReceiver, bool> Nobody = [];
+
     private readonly Dictionary<Registration, SubscriberSet> _byRegistration = [];
     private readonly Dictionary<IReceiver, HashSet<Registration>> _bySubscriber = [];
     private readonly PatternIndex<Registration> _patterns = new();
@@ -34,7 +36,7 @@ internal sealed class LocalSubscribers(TopicRouter router)
         }
 
         _unorderedCount += (isUnordered ? 1 : 0) - (subscriberSet.Subscribers.GetValueOrDefault(subscriber) ? 1 : 0);
-        subscriberSet.Subscribers[subscriber] = isUnordered;
+        subscriberSet.Set(subscriber, isUnordered);
         (_bySubscriber.GetValueOrDefault(subscriber) ?? (_bySubscriber[subscriber] = [])).Add(registration);
         Register(registration, subscriberSet);
     }
@@ -45,7 +47,7 @@ internal sealed class LocalSubscribers(TopicRouter router)
             return;
 
         var subscriberSet = _byRegistration[registration];
-        subscriberSet.Subscribers.Remove(subscriber, out var wasUnordered);
+        subscriberSet.Remove(subscriber, out var wasUnordered);
         if (wasUnordered)
             _unorderedCount--;
 
@@ -79,10 +81,10 @@ internal sealed class LocalSubscribers(TopicRouter router)
         _lastSearch = (topic, isUnordered);
         _found.Clear();
         _foundByPattern.Clear();
-        var direct = _byRegistration.GetValueOrDefault(new Registration(RegistrationKind.Topic, topic))?.Subscribers;
-        for (var i = 0; i < direct?.Count; i++)
+        var direct = _byRegistration.GetValueOrDefault(new Registration(RegistrationKind.Topic, topic))?.Subscribers ?? Nobody;
+        foreach (var (subscriber, wantsUnordered) in direct)
         {
-            if (direct.GetAt(i) is var (subscriber, wantsUnordered) && (isUnordered is null || wantsUnordered == isUnordered))
+            if (isUnordered is null || wantsUnordered == isUnordered)
                 _found.Add(subscriber);
         }
 
@@ -92,7 +94,7 @@ internal sealed class LocalSubscribers(TopicRouter router)
             foreach (var (subscriber, wantsUnordered) in _byRegistration[pattern].Subscribers)
             {
                 if ((isUnordered is null || wantsUnordered == isUnordered)
-                    && direct?.ContainsKey(subscriber) != true
+                    && !direct.ContainsKey(subscriber)
                     && _foundByPattern.Add(subscriber))
                     _found.Add(subscriber);
             }
@@ -125,15 +127,29 @@ internal sealed class LocalSubscribers(TopicRouter router)
 
     private sealed class SubscriberSet
     {
+        private IReceiver[]? _inTurn;
         private int _turn;
 
         /// <summary>The subscribers under one registration, and whether each is unordered.</summary>
-        public OrderedDictionary<IReceiver, bool> Subscribers { get; } = [];
+        public Dictionary<IReceiver, bool> Subscribers { get; } = [];
+
+        public void Set(IReceiver subscriber, bool isUnordered)
+        {
+            Subscribers[subscriber] = isUnordered;
+            _inTurn = null;
+        }
+
+        public void Remove(IReceiver subscriber, out bool wasUnordered)
+        {
+            Subscribers.Remove(subscriber, out wasUnordered);
+            _inTurn = null;
+        }
 
         public IReceiver Next()
         {
-            _turn = (_turn + 1) % Subscribers.Count;
-            return Subscribers.GetAt(_turn).Key;
+            _inTurn ??= [.. Subscribers.Keys];
+            _turn = (_turn + 1) % _inTurn.Length;
+            return _inTurn[_turn];
         }
     }
 }
