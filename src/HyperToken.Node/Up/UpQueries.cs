@@ -22,6 +22,11 @@ internal static class UpQueries
 
     private static IInspectionQuery Find(UpPeer peer, string name) => PeerQueries.Of(peer.Peer).Single(query => query.Name == name);
 
+    /// <summary>Peers begin to answer status requests only when one comes, so that other runs do not pay for an actor each.</summary>
+    /// <returns>The status of the first live peer.</returns>
+    private static async Task<NetworkStatus> StartStatusesAsync(UpNetwork network, CancellationToken stop) =>
+        (await UpNetwork.ForEachAsync(network.LivePeers, peer => peer.StartStatusAsync(), stop))[0];
+
     /// <summary>A query with an argument of its own. The first live peer answers it.</summary>
     private sealed class FirstPeerQuery(IInspectionQuery query, UpNetwork network) : IInspectionQuery
     {
@@ -33,8 +38,13 @@ internal static class UpQueries
 
         public bool AsksOthers => query.AsksOthers;
 
-        public Task<object> AnswerAsync(string argument, CancellationToken stop) =>
-            Find(network.LivePeers[0], Name).AnswerAsync(argument, stop);
+        public async Task<object> AnswerAsync(string argument, CancellationToken stop)
+        {
+            if (query is TopicsQuery)
+                await StartStatusesAsync(network, stop);
+
+            return await Find(network.LivePeers[0], Name).AnswerAsync(argument, stop);
+        }
     }
 
     /// <summary>Adds an optional PEER argument to a query that takes none. That peer answers it, by default the first live one.</summary>
@@ -65,7 +75,7 @@ internal static class UpQueries
         }
     }
 
-    /// <summary>Peers begin to answer status requests only when one comes, so that other runs do not pay for an actor each.</summary>
+    /// <summary>A query that the first live peer puts to all others.</summary>
     private class WholeNetworkQuery(string name, string does, Func<NetworkStatus, IInspectionQuery> create, UpNetwork network)
         : IInspectionQuery
     {
@@ -76,11 +86,9 @@ internal static class UpQueries
         public bool AsksOthers => true;
 
         public async Task<object> AnswerAsync(string argument, CancellationToken stop) =>
-            await create(await StartStatusesAsync(stop)).AnswerAsync(argument, stop);
+            await create(await FirstStatusAsync(stop)).AnswerAsync(argument, stop);
 
-        /// <summary>Returns the status of the first live peer.</summary>
-        protected async Task<NetworkStatus> StartStatusesAsync(CancellationToken stop) =>
-            (await UpNetwork.ForEachAsync(network.LivePeers, peer => peer.StartStatusAsync(), stop))[0];
+        protected Task<NetworkStatus> FirstStatusAsync(CancellationToken stop) => StartStatusesAsync(network, stop);
     }
 
     private sealed class Trace(UpNetwork network)
@@ -88,7 +96,7 @@ internal static class UpQueries
             ITraceQuery
     {
         public async Task<object> TraceChannelAsync(string channel, CancellationToken stop) =>
-            await (await StartStatusesAsync(stop)).Tracer.TraceAsync(channel, stop);
+            await (await FirstStatusAsync(stop)).Tracer.TraceAsync(channel, stop);
     }
 
     /// <summary>Lists all peers. Querying every peer is expensive, so it sets <c>AsksOthers</c> to be rate-limited.</summary>

@@ -23,13 +23,14 @@ public sealed class TopicsQueryTests : FaultTestKit
     }
 
     [Fact]
-    public async Task Peers_that_answer_no_status_requests_should_be_listed_all_the_same()
+    public async Task Peers_that_answer_no_status_requests_should_count_as_silent_and_open_no_sessions()
     {
         var peers = await StartNetworkAsync(50);
         await (await HyperTokenTopics.StartAsync(peers[1])).SubscribeAsync("orders", TestActor);
 
         var view = (TopicsView)await new TopicsQuery(peers[0]).AnswerAsync("orders", CancellationToken.None);
 
-        Assert.Equal(peers[1].Id.ShortId, Assert.Single(view.Subscribers).Node);
+        Assert.Equal(["49 of 49 other nodes"], view.SilentNodes);
+        Assert.DoesNotContain(true, await Task.WhenAll(peers.Select(peer => peer.Messaging.HasRegistryAsync())));
     }
 }

@@ -45,6 +45,17 @@ public sealed class UpAdminTests
     }
 
     [Fact]
+    public async Task All_peers_of_a_larger_run_should_answer_if_topics_is_its_first_query()
+    {
+        using var up = NodeProcess.Start("up", "--json", "--peers", "60", "--seed", "1", "--admin", "127.0.0.1:0");
+        await up.ShowsAsync("\"ready\"");
+
+        var topics = await InspectAsync(up.Events[0].GetProperty("admin").GetString()!, "topics");
+
+        Assert.Empty(topics.GetProperty("silentNodes").EnumerateArray());
+    }
+
+    [Fact]
     public async Task A_run_answers_status_and_trace_and_its_peers_do_not_call_themselves_supernodes()
     {
         using var config = new TemporaryFile("hypertoken.auto.dwell = 1 s");

@@ -54,13 +54,9 @@ internal sealed class TopicsQuery(HyperTokenPeer peer) : IInspectionQuery
 
     private async Task<TopicsView> ListAsync(string argument, int peers)
     {
-        var fitsRegistry = peers <= SessionTable.MaxNodes;
-        if (peers <= MaxNodesToStartRegistry || (fitsRegistry && await peer.Messaging.HasRegistryAsync().ConfigureAwait(false)))
-            return await ReadRegistryAsync(argument).ConfigureAwait(false);
-
-        // Embedded peers answer only if their application has started a NetworkStatus.
-        var (view, haveMostAnswered) = await AskEachNodeAsync(argument).ConfigureAwait(false);
-        return haveMostAnswered || !fitsRegistry ? view : await ReadRegistryAsync(argument).ConfigureAwait(false);
+        var usesRegistry = peers <= MaxNodesToStartRegistry
+            || (peers <= SessionTable.MaxNodes && await peer.Messaging.HasRegistryAsync().ConfigureAwait(false));
+        return await (usesRegistry ? ReadRegistryAsync(argument) : AskEachNodeAsync(argument)).ConfigureAwait(false);
     }
 
     private async Task<TopicsView> ReadRegistryAsync(string argument)
@@ -70,7 +66,8 @@ internal sealed class TopicsQuery(HyperTokenPeer peer) : IInspectionQuery
         return ViewOf(list.Listeners, leftOut: 0, list.SilentNodes);
     }
 
-    private async Task<(TopicsView View, bool HaveMostAnswered)> AskEachNodeAsync(string argument)
+    /// <summary>Embedded peers answer only if their application has started a <see cref="NetworkStatus"/>.</summary>
+    private async Task<TopicsView> AskEachNodeAsync(string argument)
     {
         var status = await NetworkStatus.StartAsync(peer).ConfigureAwait(false);
         var question = new ListenerQuestion(new StatusQuestion((ulong)Random.Shared.NextInt64(), Share: 1), argument);
@@ -82,7 +79,7 @@ internal sealed class TopicsQuery(HyperTokenPeer peer) : IInspectionQuery
         var listeners = ListenerInfo.Sort(own.Where(question.Selects).Concat(answers.SelectMany(answer => answer.Content.Listeners)));
         var silent = reach.Reached - answers.Length;
         string[] silentNodes = silent > 0 ? [$"{silent} of {reach.Reached} other nodes"] : reach.IsComplete ? [] : ["an unknown number"];
-        return (ViewOf(listeners, answers.Sum(answer => answer.Content.More), silentNodes), silent <= answers.Length);
+        return ViewOf(listeners, answers.Sum(answer => answer.Content.More), silentNodes);
     }
 
     private TopicsView ViewOf(ListenerInfo[] listeners, long leftOut, IReadOnlyList<string> silentNodes) => new(
