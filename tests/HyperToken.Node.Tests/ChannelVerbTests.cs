@@ -66,6 +66,18 @@ public sealed class ChannelVerbTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Publish_should_count_a_subscriber_that_ends_with_its_line()
+    {
+        using var subscribe = NodeProcess.Start(["subscribe", "--count", "1", .. InChannel]);
+        await subscribe.LogsAsync("subscribed to the channel");
+
+        var publish = await Verb.RunAsync(["publish", "I fold", .. InChannel]);
+
+        Assert.Equal((0, $"1 line reached 2 peers in the channel '{Name}', carriers included\n", ""), publish);
+        Assert.Equal(0, await subscribe.ExitAsync());
+    }
+
+    [Fact]
     public async Task Subscribe_should_print_only_its_channel_and_appear_in_a_trace_that_applications_do_not_see()
     {
         using var subscribe = NodeProcess.Start(["subscribe", "--count", "1", .. InChannel]);

@@ -5,6 +5,7 @@ using HyperToken.Node.Peer;
 using HyperToken.Node.Reporting;
 using HyperToken.Node.Transient;
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Broadcast.Counting;
 using HyperToken.Peers;
 using HyperToken.Runtime;
 
@@ -21,6 +22,8 @@ internal sealed class SubscribeRun(Registration? topic, int? count, EventWriter 
 
     /// <summary>The memory of a queued message beside its content.</summary>
     private const int OverheadBytes = 256;
+
+    private static readonly TimeSpan TimeForCount = 1.5 * CountRequest.MaxPause;
 
     private readonly Channel<(ProgramEvent Event, int Bytes)> _queue = Channel.CreateUnbounded<(ProgramEvent, int)>();
     private long _queuedBytes;
@@ -47,6 +50,10 @@ internal sealed class SubscribeRun(Registration? topic, int? count, EventWriter 
         await PrintAsync(end.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (peer.Stopped.IsCancellationRequested)
             throw new NetworkUnavailableException("the peer has crashed too often and has stopped; the log says why.");
+
+        // A publisher fails unless a member is counted, and the carrier's question may come after the message.
+        if (ChannelName is not null)
+            await Task.Delay(TimeForCount, end.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         var dropped = Interlocked.Read(ref _dropped);
         if (dropped > 0)
