@@ -48,11 +48,13 @@ internal sealed class LossMeter(MessageMemory? memory, RandomSource random) : IP
     public Instant NextDeadline => Instant.EarliestOf(
         _stalls.NextDeadline, _series?.Deadline ?? _probesAt, _forgetsAt, HasNewBroadcasts ? Instant.Zero : Instant.Never);
 
+    private bool OnlyAnswers => memory is null;
+
     private bool HasNewBroadcasts => _series is null && _probesAt == Instant.Never && memory?.LastArrivalAt > (_probedAt ?? Instant.Zero);
 
     public void OnSignal(PeerSignal signal, Turn turn)
     {
-        if (signal is JoinCompleted && memory is not null && _probedAt is null)
+        if (signal is JoinCompleted && !OnlyAnswers && _probedAt is null)
             _probesAt = turn.Now;
 
         // The role may have started, or started again, since the change.
@@ -161,7 +163,7 @@ internal sealed class LossMeter(MessageMemory? memory, RandomSource random) : IP
     {
         _estimate = estimate > MaxEstimate ? MaxEstimate : estimate;
         _forgetsAt = estimate is null ? Instant.Never : turn.Now + Lifetime;
-        var isLossy = memory is not null && estimate >= (_isLossy ? LossyUntil : LossyFrom);
+        var isLossy = !OnlyAnswers && estimate >= (_isLossy ? LossyUntil : LossyFrom);
         if (isLossy == _isLossy)
             return;
 

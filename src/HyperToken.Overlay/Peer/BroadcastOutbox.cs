@@ -117,10 +117,12 @@ internal sealed class BroadcastOutbox(
     /// <param name="isImpatient">Whether a count ends soon after its first answer, instead of waiting for peers that hang.</param>
     /// <param name="turn">The current turn.</param>
     /// <returns>The ids of the packs.</returns>
-    /// <exception cref="ArgumentException">A message is not fit for the send buffer. None is sent then.</exception>
+    /// <exception cref="ArgumentException">One of several messages is not fit for the send buffer. None is sent then.</exception>
     public List<MessageId> SendCounted(
         string type, IReadOnlyList<ReadOnlyMemory<byte>> payloads, TimeSpan reachLimit, bool isImpatient, Turn turn)
     {
+        if (payloads is [var only] && !messages.MayBuffer(type, only))
+            return [SendAlone(type, only, turn, reachLimit)];
         if (!payloads.All(payload => messages.MayBuffer(type, payload)))
             throw new ArgumentException("A message is too long for a batch.", nameof(payloads));
 

@@ -267,7 +267,7 @@ internal sealed class Publisher(
     private void PublishCounted(AcknowledgedPublication publication, Turn turn)
     {
         // In a channel, the first answer may be that of a carrier, which says nothing about the members.
-        var ids = publication.Batch is { } batch && (batch.Count > 1 || _outbox.Messages.MayBuffer(publication.Type, publication.Payload))
+        var ids = publication.Batch is { } batch
             ? _outbox.SendCounted(publication.Type, batch, publication.ReachTimeout, isImpatient: owner is null, turn)
             : [_outbox.SendAlone(publication.Type, publication.Payload, turn, publication.ReachTimeout)];
         publication.OpenCounts = ids.Count;
