@@ -29,6 +29,7 @@ internal sealed class SubscribeRun(Registration? topic, int? count, EventWriter 
     private long _queuedBytes;
     private long _dropped;
     private volatile bool _hasLostMessages;
+    private volatile bool _hasEnded;
 
     /// <summary>The name of the channel to read, or null for the whole network.</summary>
     public string? ChannelName { get; init; }
@@ -48,6 +49,7 @@ internal sealed class SubscribeRun(Registration? topic, int? count, EventWriter 
         await error.WriteLineAsync(Printable.Of($"subscribed to {subject}"));
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stop, peer.Stopped);
         await PrintAsync(end.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _hasEnded = true;
         if (peer.Stopped.IsCancellationRequested)
             throw new NetworkUnavailableException("the peer has crashed too often and has stopped; the log says why.");
 
@@ -107,6 +109,9 @@ internal sealed class SubscribeRun(Registration? topic, int? count, EventWriter 
 
     private void Enqueue(ProgramEvent message, int length)
     {
+        if (_hasEnded)
+            return;
+
         if (Interlocked.Read(ref _queuedBytes) > MaxQueuedBytes)
         {
             if (Interlocked.Increment(ref _dropped) == 1)
@@ -121,6 +126,9 @@ internal sealed class SubscribeRun(Registration? topic, int? count, EventWriter 
 
     private void ReportLoss(string loss)
     {
+        if (_hasEnded)
+            return;
+
         _hasLostMessages = true;
         error.WriteLine($"hypertoken: {loss}");
     }

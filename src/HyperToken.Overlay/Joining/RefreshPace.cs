@@ -15,16 +15,19 @@ internal sealed class RefreshPace(bool backsOff)
 
     private int _changes;
     private int _intervals;
-    private bool _hadFailures;
+    private bool _needsRepeat;
+    private bool _isRepeat;
 
-    /// <summary>Whether the last refresh has heard from all whom it asked, and the table has not changed since it began.</summary>
-    private bool IsSettled => _changes == 0 && !_hadFailures;
+    private bool IsSettled => _changes == 0 && !_needsRepeat;
 
     /// <summary>Records that a contact was added or evicted.</summary>
     public void OnChange() => _changes++;
 
-    /// <summary>Records that some queries of a refresh got no answer, so that it may have missed a peer.</summary>
-    public void OnFailures() => _hadFailures = true;
+    /// <summary>
+    /// Records that some queries of a refresh got no answer, so that it may have missed a peer. It is repeated only once, because a
+    /// firewall may hide a peer for good.
+    /// </summary>
+    public void OnFailures() => _needsRepeat = !_isRepeat;
 
     /// <summary>Ends a maintenance interval, and returns whether a refresh follows it.</summary>
     public bool EndInterval(int contacts)
@@ -33,8 +36,9 @@ internal sealed class RefreshPace(bool backsOff)
         if (++_intervals < intervalsToWait && _changes * LowChurnRatio < contacts)
             return false;
 
+        _isRepeat = _needsRepeat && _changes == 0;
+        _needsRepeat = false;
         _changes = _intervals = 0;
-        _hadFailures = false;
         return true;
     }
 }

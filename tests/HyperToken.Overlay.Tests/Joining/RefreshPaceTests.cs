@@ -24,13 +24,15 @@ public sealed class RefreshPaceTests
     }
 
     [Fact]
-    public void A_refresh_with_failures_should_be_repeated_before_the_pace_backs_off()
+    public void A_refresh_with_failures_should_be_repeated_once()
     {
         var pace = new RefreshPace(backsOff: true);
 
         pace.OnFailures();
+        Assert.Equal(10, Refreshes(pace).First());
 
-        Assert.Equal([10, 130], Refreshes(pace).Take(2));
+        pace.OnFailures();
+        Assert.Equal(120, Refreshes(pace).First());
     }
 
     private static IEnumerable<int> Refreshes(RefreshPace pace) => Enumerable.Range(1, 1_000).Where(_ => pace.EndInterval(Contacts));

@@ -71,10 +71,8 @@ internal sealed class GroupDispatcher(
     /// <summary>Whether this node has to dispatch, and has yet to save the group's cursor or to apply a change of ordering.</summary>
     public bool IsStartPending => IsElected && (_phase != Phase.Running || HasOrderingChanged);
 
-    /// <summary>Whether the group's subscription still runs on this node, which has no member any more.</summary>
-    public bool IsLeaving => Jobs is not null && _phase is not (Phase.Stopped or Phase.Abandoned) && !HasOwnMember;
-
-    private bool HasOwnMember => Members.Any(member => member.Node == context.Self);
+    /// <summary>Whether the group's subscription still runs on this node, although its last member has left.</summary>
+    public bool IsEnding => Jobs is not null && _phase is not (Phase.Stopped or Phase.Abandoned) && Members is [];
 
     private bool IsStopping => _phase is Phase.AwaitingSuspects or Phase.Stopping or Phase.Abandoned;
 
@@ -212,7 +210,7 @@ internal sealed class GroupDispatcher(
             context.Output.StopSubscription(Key);
         }
 
-        return _phase != Phase.Following || HasOwnMember;
+        return _phase != Phase.Following || Members.Any(member => member.Node == context.Self);
     }
 
     /// <summary>

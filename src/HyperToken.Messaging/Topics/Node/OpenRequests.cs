@@ -22,8 +22,8 @@ internal sealed class OpenRequests(TopicContext context, TopicRouter router)
         When(() => router.IsReady && router.Groups.Find(group.Topic, group.Name)?.IsStartPending != true, () => AfterSync(then));
 
     /// <summary>
-    /// Waits until a member has settled its messages, and then until this node has stopped dispatching, if that was its last member of
-    /// the group. Both waits together have the time of a drain.
+    /// Waits until a member has settled its messages. If it was the group's last one, then waits until this node has stopped dispatching,
+    /// so that the group can be deleted. Both waits together have the time of a drain.
     /// </summary>
     public void AfterDrain(Registration member, Action onSettled, Action? onLeft)
     {
@@ -32,7 +32,7 @@ internal sealed class OpenRequests(TopicContext context, TopicRouter router)
         {
             onSettled();
             if (onLeft is not null)
-                When(() => router.Groups.Find(member.Name, member.Label)?.IsLeaving != true || context.IsDueElseSchedule(deadline), onLeft);
+                When(() => router.Groups.Find(member.Name, member.Label)?.IsEnding != true || context.IsDueElseSchedule(deadline), onLeft);
         });
     }
 
