@@ -76,7 +76,8 @@ internal sealed class OrdersFleet : IDisposable
             var url = urls is [] ? null : urls[node % urls.Length];
             var setup = new NodeSetup(
                 node, _counters.Nodes, _countersFile, _folder.FullName, firstPort, url, options.Hocon, options.IdleTopics);
-            _nodes.Add(new ChildProcess("dotnet", [Program, OrdersNode.Verb, system.Column.Name, JsonSerializer.Serialize(setup)], Runtime));
+            string[] args = [Program, OrdersNode.Verb, system.Column.Name, JsonSerializer.Serialize(setup)];
+            _nodes.Add(new ChildProcess("dotnet", args, Runtime));
         }
 
         await AskAllAsync<object?>("ready");

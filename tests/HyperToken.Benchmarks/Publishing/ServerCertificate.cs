@@ -42,10 +42,11 @@ internal sealed class ServerCertificate : IDisposable
     public string WriteNatsConfig(bool isCluster)
     {
         var certificate = JsonSerializer.Serialize(CertificatePath);
-        var files = $"cert_file: {certificate}, key_file: {JsonSerializer.Serialize(KeyPath)}, timeout: {NatsServer.StartTimeout.TotalSeconds}";
-        var routes = isCluster ? $"cluster {{ tls {{ {files}, ca_file: {certificate} }} }}" : "";
+        var key = JsonSerializer.Serialize(KeyPath);
+        var tls = $"cert_file: {certificate}, key_file: {key}, timeout: {NatsServer.StartTimeout.TotalSeconds}";
+        var routes = isCluster ? $"cluster {{ tls {{ {tls}, ca_file: {certificate} }} }}" : "";
         var path = Path.Combine(_folder.FullName, $"{Guid.NewGuid()}.conf");
-        File.WriteAllText(path, $"tls {{ {files} }}\n{routes}\n");
+        File.WriteAllText(path, $"tls {{ {tls} }}\n{routes}\n");
         return path;
     }
 
