@@ -9,8 +9,10 @@ public sealed class RequestVerbTests
     [Fact]
     public async Task A_request_should_be_printed_and_answered_or_fail_with_its_cause()
     {
-        using var server = await RunningNode.StartAsync("peer");
-        using var answering = NodeProcess.Start(["answer", "echo", "--count", "2", "--join", server.Address, "--json"]);
+        using var config = new TemporaryFile(LongTimeouts.Handshake);
+        using var server = await RunningNode.StartAsync("peer", "--config", config.Path);
+        string[] joinServer = ["--join", server.Address, "--config", config.Path];
+        using var answering = NodeProcess.Start(["answer", "echo", "--count", "2", "--json", .. joinServer]);
         await answering.ShowsAsync("\"event\":\"answering\"");
         var id = answering.Events.First().GetProperty("id").GetString()!;
 
@@ -26,7 +28,7 @@ public sealed class RequestVerbTests
         await answering.ShowsAsync("\"text\":\"last\"");
 
         Task<(int ExitCode, string Output, string Error)> AskAsync(params string[] arguments) =>
-            Verb.RunAsync(["ask", .. arguments, "--join", server.Address]);
+            Verb.RunAsync(["ask", .. arguments, .. joinServer]);
     }
 
     [Fact]

@@ -4,6 +4,7 @@ using Akka.Streams.Dsl;
 using HyperToken.Actors;
 using HyperToken.Runtime;
 using HyperToken.Tests.Faults;
+using HyperToken.Tests.Shared;
 
 namespace HyperToken.Tests.Channels;
 
@@ -94,7 +95,8 @@ public sealed class ChannelTests : FaultTestKit
     [Fact]
     public async Task Large_messages_in_several_channels_should_not_overflow_their_link()
     {
-        var peers = await StartNetworkAsync(2);
+        // A receiver that is held up asks for chunks that still wait in the link. Their second copies are outside the window.
+        var peers = await StartNetworkAsync(2, hoconOfFirst: $"{LongTimeouts.Lossless}\nhypertoken.broadcast.repair.max-served = 1");
         var tables = await Task.WhenAll(Enumerable.Range(0, 8).Select(number => peers.JoinAllAsync($"table {number}")));
         var read = Task.WhenAll(tables.Select(table => table[1].NextAsync<byte[]>("film")));
 

@@ -166,7 +166,7 @@ public sealed class MembershipTests
     }
 
     [Theory]
-    [InlineData(0, 10)]
+    [InlineData(0, 120)]
     [InlineData(1, 1)]
     public void The_table_should_be_filled_up_the_sooner_the_more_contacts_come_and_go(int gone, int intervals)
     {
