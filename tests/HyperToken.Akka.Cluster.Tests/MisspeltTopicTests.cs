@@ -24,8 +24,9 @@ public sealed class MisspeltTopicTests
 
         await shop.Log.WaitForTextAsync("Did you mean 'orders'?");
         Assert.Single(shop.Log.Warnings, warning => warning.Contains("'Orders'", StringComparison.Ordinal));
-        await Poll.UntilAsync(async () => (await status.AskAsync()).IsWhole, "both nodes have answered");
-        var network = JsonSerializer.SerializeToElement(await status.AskAsync(), JsonSerializerOptions.Web);
+        var view = await status.AskAsync();
+        await Poll.UntilAsync(async () => (view = await status.AskAsync()) is { IsWhole: true, Nodes.Count: 2 }, "both have answered");
+        var network = JsonSerializer.SerializeToElement(view, JsonSerializerOptions.Web);
         var topic = Assert.Single(network.GetProperty("withoutSubscriber").EnumerateArray());
         Assert.Equal("Orders", topic.GetProperty("topic").GetString());
         Assert.Equal("orders", topic.GetProperty("similar").GetString());
