@@ -34,7 +34,7 @@ internal sealed class ServiceNode(SimulatedService service, string label, bool i
     /// <summary>The latency of each frame that the node sends.</summary>
     public TimeSpan Latency { get; set; } = TimeSpan.FromMicroseconds(200 + service.Random.Next(10_000));
 
-    /// <summary>What the frames to some nodes take in addition, so that a frame through a third node can overtake them.</summary>
+    /// <summary>Adds latency to the frames for some nodes, so that a frame through a third node can overtake them.</summary>
     public Dictionary<ServiceNode, TimeSpan> Detours { get; } = [];
 
     /// <summary>
