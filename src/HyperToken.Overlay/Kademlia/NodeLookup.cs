@@ -168,6 +168,13 @@ internal sealed class NodeLookup
         return true;
     }
 
+    /// <summary>Goes on without the contact that <see cref="TryNext"/> has just returned, and takes its query back.</summary>
+    internal void Skip(in PeerId id)
+    {
+        SetState(_candidates.IndexOf(id), CandidateState.Failed);
+        Queries--;
+    }
+
     /// <summary>Applies every time-out that is due.</summary>
     /// <param name="now">The current time.</param>
     /// <param name="givenUp">Receives the contacts that did not answer at all.</param>

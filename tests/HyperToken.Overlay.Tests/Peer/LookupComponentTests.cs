@@ -190,6 +190,29 @@ public sealed class LookupComponentTests
         Assert.Equal(wanted, Assert.Single(_output.TakeSent<FindNodeFrame>()).Frame.Count);
     }
 
+    [Fact]
+    public void A_lookup_of_a_crowded_range_should_keep_its_limit_when_half_of_the_contacts_fail()
+    {
+        var request = new LookupRequested(Number, LookupPurpose.Claim, Target, 20, 20, 20, [.. Enumerable.Range(1, 150).Select(At)])
+        {
+            Range = new LookupRange(ulong.MaxValue, new FindClaimsFrame(Number, Target)),
+        };
+        var distances = Enumerable.Range(1, 150).ToDictionary(distance => Ids.At(distance));
+        var lookup = new LookupComponent(Self, request, new KademliaSettings(K: 20));
+        List<int> asked = [];
+        lookup.Start(Instant.Zero, _output);
+        while (_output.TakeSent<FindNodeFrame>().Select(sent => distances[sent.To.Id]).ToArray() is [_, ..] round)
+        {
+            asked.AddRange(round);
+            foreach (var distance in round)
+                lookup.Handle(distance % 2 == 0 ? Answer(distance) : new SendFailed(At(distance), null), Millis(1), _output);
+        }
+
+        var result = Assert.Single(_output.Take<LookupCompleted>()).Result;
+        Assert.Equal((LookupWidener.MaxContacts, LookupWidener.MaxContacts), (asked.Count, result.Queries));
+        Assert.Equal(asked.Where(int.IsEvenInteger).Order(), result.Closest.Select(contact => distances[contact.Id]));
+    }
+
     private static Contact At(int distance) => new(Ids.At(distance));
 
     private static Instant Millis(int millis) => new(millis * 1000L);

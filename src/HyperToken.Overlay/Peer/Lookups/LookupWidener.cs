@@ -10,7 +10,7 @@ namespace HyperToken.Overlay.Peer;
 /// </summary>
 internal sealed class LookupWidener
 {
-    /// <summary>The number of queried contacts after which a lookup is not widened, however many contacts the range has.</summary>
+    /// <summary>The number of queried contacts after which a wider lookup queries no more, however many the range has.</summary>
     public const int MaxContacts = 100;
 
     private readonly PeerId _self;
@@ -52,10 +52,17 @@ internal sealed class LookupWidener
         _live.Remove(contact);
     }
 
-    /// <summary>Replays a contact's response or failure to a wider lookup.</summary>
-    /// <returns>False if the contact is new. It counts as queried from now on, so the caller must query it.</returns>
+    /// <summary>Replays a contact's response or failure to a wider lookup. Beyond the limit, the lookup skips a new contact.</summary>
+    /// <returns>False if the caller must query the contact. It counts as queried from now on.</returns>
     public bool TryReplay(in PeerId contact, NodeLookup lookup, Instant now)
     {
+        // The width alone does not keep the limit, because a lookup replaces the contacts that fail.
+        if (IsWidened && _queried.Count >= MaxContacts && !_queried.Contains(contact))
+        {
+            lookup.Skip(contact);
+            return true;
+        }
+
         if (_queried.Add(contact))
             return false;
 
