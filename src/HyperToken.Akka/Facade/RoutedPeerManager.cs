@@ -71,7 +71,7 @@ public sealed class RoutedPeerManager : IAsyncDisposable
     public event EventHandler<MessagesMissed>? MessagesMissed;
 
     /// <summary>
-    /// Raised when the peer is back after it was asleep or cut off for longer than other peers keep broadcasts. The time between
+    /// Raised when the peer is back after it was asleep or cut off for too long to fetch all broadcasts. The time between
     /// <see cref="DisconnectAsync"/> and <see cref="ConnectAsync"/> does not count.
     /// </summary>
     public event EventHandler<MessagesPossiblyMissed>? MessagesPossiblyMissed;

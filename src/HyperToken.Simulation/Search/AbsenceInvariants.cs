@@ -70,7 +70,8 @@ internal static class AbsenceInvariants
     }
 
     private static bool HasCauseForAlarm(SimulationWorld world, PayloadLedger ledger, SimulatedPeer peer) =>
-        (world.Options.Sleep?.Length > world.Settings.Broadcast.Repair.Window && world.Links.Sleep!.Includes(peer.Index))
+        (world.Options.Sleep?.Length > AbsenceDetector.LongestHarmlessSleep(world.Settings.Broadcast.Repair.Window)
+            && world.Links.Sleep!.Includes(peer.Index))
         || MissedBy(world, peer).Any()
         || HasGap(world, peer)
         || LackedBy(world, peer).Any(number => SpreadLate(world, peer, number))

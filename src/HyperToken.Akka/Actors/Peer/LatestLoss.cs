@@ -18,7 +18,7 @@ internal sealed record LatestLoss(string Description, Instant At)
     public static LatestLoss Of(MessagesPossiblyMissed missed, Instant at) => new(
         string.Create(
             CultureInfo.InvariantCulture,
-            $"This peer was asleep or cut off for longer than others keep broadcasts, and may have missed some between {missed.From:u} "
+            $"This peer was asleep or cut off for too long to fetch all broadcasts, and may have missed some between {missed.From:u} "
             + $"and {missed.To:u}. Raise hypertoken.broadcast.repair.window on all peers, or use a named subscription and a log file."),
         at);
 }

@@ -134,6 +134,40 @@ public sealed class AbsenceTests
         Assert.Equal([peer], Told);
     }
 
+    [Fact]
+    public void A_sleep_that_leaves_no_time_for_repair_should_be_reported()
+    {
+        var sleeper = Start(isLeaf: false);
+
+        Sleep(sleeper, TimeSpan.FromSeconds(119), meanwhile: () => { });
+
+        Assert.Equal([sleeper], Told);
+    }
+
+    [Fact]
+    public void A_pause_that_stops_the_clock_soon_after_an_absence_should_be_reported_too()
+    {
+        var paused = Start(isLeaf: false);
+        _network.RunFor(Long);
+        Name(sequence: 3, ageSeconds: 130, witnesses: 0..3);
+        var first = paused.Last<AbsenceNoticed>();
+        _network.RunFor(TimeSpan.FromSeconds(5));
+
+        // Others that reconnect for the first time still speak of the first absence.
+        Name(sequence: 4, ageSeconds: 130, witnesses: 3..5);
+        Assert.Same(first, paused.Last<AbsenceNoticed>());
+
+        Name(sequence: 5, ageSeconds: 350, witnesses: 1..3);
+        Assert.Equal(_network.Now, paused.Last<AbsenceNoticed>().Until);
+
+        void Name(ulong sequence, uint ageSeconds, Range witnesses)
+        {
+            var expired = new ExpiredMessage(new StreamId(1, 2), sequence, ageSeconds * 1000);
+            foreach (var witness in _network.Nodes.Take(witnesses))
+                Receive(paused, witness.Contact, new DigestFrame([], WantsReply: true) { Expired = expired });
+        }
+    }
+
     [Theory]
     [InlineData(false, 115)]
     [InlineData(false, 600)]

@@ -5,8 +5,8 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Broadcast.Repair;
 
 /// <summary>
-/// Signals <see cref="AbsenceNoticed"/> if this peer was away for longer than others keep messages. The <see cref="LossDetector"/> cannot
-/// see that, because nobody lists an expired message.
+/// Signals <see cref="AbsenceNoticed"/> if this peer was away for too long to fetch what it has missed. The <see cref="LossDetector"/>
+/// cannot see that, because nobody lists an expired message.
 /// </summary>
 /// <remarks>
 /// A peer knows that it was away if it has slept, or if it is a leaf and has heard no supernode. Other silence proves nothing: the
@@ -31,6 +31,9 @@ internal sealed class AbsenceDetector(MessageMemory memory, TimeSpan heartbeatIn
 
     /// <summary>When the peer last heard from the network, or <see cref="Instant.Never"/> if it never has.</summary>
     public Instant LastHeardAt { get; private set; } = Instant.Never;
+
+    /// <summary>A peer that wakes needs the rest of the retention to find its contacts, and to fetch what it has missed.</summary>
+    public static TimeSpan LongestHarmlessSleep(TimeSpan retention) => retention * 11 / 12;
 
     /// <summary>
     /// Returns the newest expired message, which this peer reports to a contact that reconnects. Messages that it published before it met
@@ -81,15 +84,21 @@ internal sealed class AbsenceDetector(MessageMemory memory, TimeSpan heartbeatIn
 
     public void OnDigest(Contact from, DigestFrame digest, Turn turn)
     {
-        if (digest.Expired is { } expired)
-            OnExpired(from, expired, turn);
+        if (digest.Expired is not { } expired)
+            return;
+
+        // A paused virtual machine does not count the pause, so a message that it has missed may seem to belong to an earlier absence.
+        // But a contact that reconnects for the second time has lost this peer again.
+        var wasLostAgain = digest.WantsReply && _outages?.Witnesses?.HasNamedAnother(from.Id, expired) == true;
+        OnExpired(from, expired, wasLostAgain, turn);
+        _outages?.Witnesses?.Add(from.Id, expired);
     }
 
     private void EndSilence(Contact from, bool isLeaf, Turn turn)
     {
         var outages = _outages ??= new Outages();
         var silence = turn.Now - LastHeardAt;
-        if (outages.Slept > memory.Keeps || (isLeaf && silence > memory.Keeps && silence > 2 * heartbeatInterval))
+        if (outages.Slept > LongestHarmlessSleep(memory.Keeps) || (isLeaf && silence > memory.Keeps && silence > 2 * heartbeatInterval))
             Report(LastHeardAt, isWitnessed: false, turn);
 
         outages.Slept = TimeSpan.Zero;
@@ -98,7 +107,7 @@ internal sealed class AbsenceDetector(MessageMemory memory, TimeSpan heartbeatIn
         turn.Signal(new ContactReturned(from));
     }
 
-    private void OnExpired(Contact witness, ExpiredMessage expired, Turn turn)
+    private void OnExpired(Contact witness, ExpiredMessage expired, bool wasLostAgain, Turn turn)
     {
         // A younger message has expired early, at a peer with a shorter window. Others may still have it.
         var age = TimeSpan.FromMilliseconds(expired.AgeMillis);
@@ -108,22 +117,29 @@ internal sealed class AbsenceDetector(MessageMemory memory, TimeSpan heartbeatIn
         // The position needs no clock, so it also holds for a virtual machine that was paused.
         var publishedAt = turn.Now - age;
         var wasOwed = publishedAt >= _firstHeardAt + AgeTolerance || memory.HasSkipped(expired.Stream, expired.Sequence);
-        if (!wasOwed || publishedAt <= _outages?.ReportedUntil)
+        if (!wasOwed)
             return;
 
         var outages = _outages ??= new Outages();
-        var since = outages.StartOf(publishedAt, witness.Id);
+        var seemsReported = publishedAt <= outages.ReportedUntil;
+        if (seemsReported && (!wasLostAgain || turn.Now < outages.NextPauseReportAt))
+            return;
+
+        var since = seemsReported ? null : outages.StartOf(publishedAt, witness.Id);
         var hasNoSecondSource = turn.Neighbours.IsLeaf || turn.Neighbours.Table.Count <= 1;
         if (since is null && !hasNoSecondSource && !outages.Corroborate(witness.Id))
             return;
 
         Report(since, isWitnessed: true, turn);
-        PassOn(expired, turn);
+        if (seemsReported)
+            outages.NextPauseReportAt = turn.Now + memory.Keeps;
+        else
+            PassOn(expired, turn);
     }
 
     /// <summary>
     /// Names the message to neighbours that may have been cut off together with this peer. One that has lost no contact reconnects with
-    /// nobody. A peer reports at most one absence in a window, which bounds these frames.
+    /// nobody. A peer passes on at most one absence in a window, which bounds these frames.
     /// </summary>
     private void PassOn(ExpiredMessage expired, Turn turn)
     {
@@ -142,6 +158,7 @@ internal sealed class AbsenceDetector(MessageMemory memory, TimeSpan heartbeatIn
         turn.Signal(new AbsenceNoticed(since < outages.ReportedUntil ? outages.ReportedUntil : since, turn.Now, isWitnessed));
         outages.ReportedUntil = turn.Now;
         outages.FirstWitness = null;
+        outages.Witnesses = new Witnesses();
     }
 
     private sealed class Outages
@@ -158,7 +175,12 @@ internal sealed class AbsenceDetector(MessageMemory memory, TimeSpan heartbeatIn
 
         public Instant? ReportedUntil { get; set; }
 
+        /// <summary>Bounds the alarms that lying contacts can cause.</summary>
+        public Instant NextPauseReportAt { get; set; }
+
         public PeerId? FirstWitness { get; set; }
+
+        public Witnesses? Witnesses { get; set; }
 
         /// <summary>Returns the start of the outage in which a message was published, if this peer has noticed that outage.</summary>
         public Instant? StartOf(Instant publishedAt, in PeerId witness)
