@@ -69,6 +69,12 @@ internal sealed class BanRun(ulong seed, CancellationToken stop)
             && role.Supernodes.Concat(role.PrimaryLeaves).Concat(role.StandbyLeaves).Any(contact => contact.Id == id));
     }
 
+    /// <summary>Every way to such a leaf leads through a peer that the sender has banned.</summary>
+    private static bool BansAllSupernodes(SimulationWorld world, SimulatedBans bans, SimulatedPeer sender, SimulatedPeer target) =>
+        target.Local!.Peer.Neighbours.Role is { IsLeaf: true, Supernodes.Count: > 0 } role
+        && role.Supernodes.All(supernode => bans.All.Any(ban =>
+            ban.By == sender.Index && world.Contacts[ban.Banned].Id == supernode.Id && ban.HoldsAt(world.Loop.Now)));
+
     /// <summary>Whether anybody has banned a broadcast's origin or its receiver, during or after the broadcast.</summary>
     private static bool IsBannedSince(SimulationWorld world, SimulatedBans bans, int peer, int number) => bans.All.Any(ban =>
         (ban.Banned == peer || ban.Banned == world.Deliveries!.OriginOf(number)) && ban.Until > world.Deliveries!.PublishedAt(number));
@@ -125,15 +131,20 @@ internal sealed class BanRun(ulong seed, CancellationToken stop)
         if (peers.Length < 2)
             return 0;
 
+        var sent = 0;
         for (var number = 0; number < Sends; number++)
         {
             _random.Shuffle(peers.AsSpan());
+            if (BansAllSupernodes(world, bans, peers[0], peers[1]))
+                continue;
+
             world.Commands.Add(peers[0].Index, world.Loop.Now + (Span * number / Sends), new PeerCommand.Send(peers[1].Contact.Id));
+            sent++;
         }
 
         var end = world.Loop.Now + RecoveryTime;
-        world.Loop.RunUntil(() => probes.Ended == Sends || world.Loop.Now >= end || stop.IsCancellationRequested);
-        return Sends - probes.Ended + (probes.Figures()?.Failed ?? 0);
+        world.Loop.RunUntil(() => probes.Ended == sent || world.Loop.Now >= end || stop.IsCancellationRequested);
+        return sent - probes.Ended + (probes.Figures()?.Failed ?? 0);
     }
 
     private void RunUntil(SimulationWorld world, Instant end) =>
