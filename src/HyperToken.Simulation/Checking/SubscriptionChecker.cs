@@ -207,7 +207,7 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
     {
         foreach (var (message, exemption) in Missing())
         {
-            if (exemption == Exemption.AllCopiesLost)
+            if (exemption == Exemption.AllCopiesLost && !WasDoneWithBeforeStart(message))
                 history.Durable.CheckLossIsReported(message, now);
 
             var guarantee = message.Copies is { } copies ? history.Durable.GuaranteeOf(copies) : NoSilentLoss;
@@ -217,6 +217,11 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
                 history.RecordViolation(guarantee, now, $"{name} lacks {message}");
         }
     }
+
+    /// <summary>Whether a message had been confirmed, and its holders had stopped before they could know of this subscription.</summary>
+    private bool WasDoneWithBeforeStart(MessageHistory message) =>
+        message.Copies!.Holders.All(holder => holder.EndedAt < _runs[0].StartedAt)
+        && history.Subscriptions.Any(other => other._confirmed.Contains(message));
 
     /// <summary>
     /// The time from which messages are expected. A group starts with its first dispatcher, which other members do not wait for.
